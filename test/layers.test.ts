@@ -4,7 +4,7 @@
  */
 import { dirname, join } from "node:path/posix";
 import { describe, expect, it } from "vitest";
-import { readSource } from "./source-code.ts";
+import { readSource, type SourceFile } from "./source-code.ts";
 
 const LAYERS: readonly string[] = [
   "deploy",
@@ -155,32 +155,22 @@ describe("the folders of the source", () => {
   });
 });
 
-/**
- * What the default application uses although other applications cannot. Add nothing: let `host/api/public.ts` export what
- * an application needs.
- */
-const PRIVATE_NAMES = `
-  ATTEMPT_HEADER LSN_HEADER REQUEST_HEADER readCount PROBLEM_TYPE STATUS_CODES
-  decodeBody decodeUtf8 jsonRefusal requestHasBody SchemaCheck MAX_FILE_BYTES
-  parseDuration reasonOf sleep News RICH_SCHEMA_FORMAT
-  Claim Failure insertJob runInCommit *`;
+/** Returns what a file imports or exports from other files of the source, each as `name of path`. */
+const namesFrom = ({ path, text }: SourceFile): readonly string[] =>
+  [...text.matchAll(/^(?:import|export) (?:type )?\{?([^}";]*?)\}? from "(\.[^"]+)"/gm)].flatMap(
+    ([, list = "", from = ""]) =>
+      list
+        .split(",")
+        .flatMap((name) => name.replace(/^\s*type | as \w+/g, "").trim() || [])
+        .map((name) => `${name} of ${join(dirname(path), from)}`),
+  );
 
+// It cannot import `public.ts` itself, whose `serve` loads it. If it needs more, let the package export that.
 describe("the default application", () => {
-  it("imports only what the package exports, and the listed names", () => {
-    const namesIn = (list: string): readonly string[] =>
-      list.split(",").flatMap((name) => name.replace(/^\s*type | as \w+/g, "").trim() || []);
-    const api = source.find(({ path }) => path === "host/api/public.ts")?.text ?? "";
-    const exported = new Set(
-      [...api.matchAll(/export (?:type )?\{([^}]*)\}/g)].flatMap(([, list = ""]) => namesIn(list)),
-    );
-    const imported = source
-      .filter(({ path }) => path.startsWith("host/spaces/"))
-      .flatMap(({ path, text }) =>
-        [...text.matchAll(/^import (?:type )?\{?([^}"]*?)\}? from "(\.[^"]+)"/gm)].flatMap(
-          ([, list = "", from = ""]) => (join(dirname(path), from).startsWith("host/spaces/") ? [] : namesIn(list)),
-        ),
-      );
-    const hidden = new Set(imported.filter((name) => !exported.has(name)));
-    expect([...hidden].toSorted()).toEqual(PRIVATE_NAMES.trim().split(/\s+/).toSorted());
+  it("imports only what the package exports", () => {
+    const exported = new Set(source.filter(({ path }) => path === "host/api/public.ts").flatMap(namesFrom));
+    const imported = source.filter(({ path }) => path.startsWith("host/spaces/")).flatMap(namesFrom);
+    expect(imported).toContain("Pool of host/app/pool.ts");
+    expect(imported.filter((name) => !name.includes(" of host/spaces/") && !exported.has(name))).toEqual([]);
   });
 });

@@ -37,7 +37,7 @@ import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
-import { requestHasBody } from "./request-hash.ts";
+import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, runsOnce } from "./route-rules.ts";
 import { RequestScope } from "./request-scope.ts";

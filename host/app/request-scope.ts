@@ -16,7 +16,7 @@ import { sendRawError } from "./app-error.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import type { Consistency } from "../commit/pool-access.ts";
 import type { IdempotencyKey } from "../store/store.ts";
-import { RequestHash } from "./request-hash.ts";
+import { RequestHash } from "./body/request-hash.ts";
 import { identify, lineOf, scopedKey, type RequestIdentity } from "./request-identity.ts";
 import type { ServerResponse } from "node:http";
 

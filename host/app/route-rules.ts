@@ -1,6 +1,6 @@
 /** What a route tells Hotspare in its Fastify `config`: `{ config: { hotspare: { once: true } } }`. */
 import type { FastifyRequest } from "fastify";
-import { ATTEMPT_HEADER, readCount } from "../../shared/wire/headers.ts";
+import { wasSentBefore } from "./proxied-request.ts";
 
 export interface RouteRules {
   /**
@@ -19,5 +19,4 @@ declare module "fastify" {
 export const runsOnce = ({ routeOptions }: FastifyRequest): boolean => routeOptions.config.hotspare?.once === true;
 
 /** Returns whether the handler must not run, because an earlier attempt at the request may have run it. */
-export const hasRunOnce = (request: FastifyRequest): boolean =>
-  runsOnce(request) && (readCount(request.headers[ATTEMPT_HEADER]) ?? 1) > 1;
+export const hasRunOnce = (request: FastifyRequest): boolean => runsOnce(request) && wasSentBefore(request);

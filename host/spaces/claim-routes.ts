@@ -5,12 +5,13 @@
 import type { FastifyInstance } from "fastify";
 import { Type, type Static } from "typebox";
 import type { AppSettings } from "../app/app-settings.ts";
+import { jobQueue } from "../app/jobs/job-queue.ts";
 import type { Pool } from "../app/pool.ts";
 import { requireBody } from "./http/json-body.ts";
 import { checkSettingsText, SpaceParams } from "./http/limits.ts";
 import { OperationResults, Operations, readOperations, runOperations } from "./operations.ts";
 import { ClaimAttempt, ClaimQuery, type ClaimRoute } from "./jobs/claim-attempt.ts";
-import { claimedText, endJob, failJob, holdJob } from "./jobs/claim-table.ts";
+import { claimedText, withLease } from "./jobs/claim-table.ts";
 import { ClaimParams, readClaim } from "./jobs/claim-name.ts";
 import { ClaimedJob } from "./jobs/job-schema.ts";
 import type { JobWatch } from "./jobs/job-watch.ts";
@@ -101,9 +102,11 @@ export function registerClaims(app: FastifyInstance, { pool, watch, settings }: 
     async (request) => {
       const { hold = HOLD, progress } = requireBody(request) as unknown as Static<typeof ReportBody>;
       const holdMs = readTime("hold", hold, HOLD_LIMIT);
-      const text = progress === undefined ? null : checkSettingsText(JSON.stringify(progress));
+      if (progress !== undefined) checkSettingsText(JSON.stringify(progress));
       const claim = readClaim(request.params);
-      const { lsn } = await pool.write(request, (db, commit) => holdJob(db, commit, claim, { holdMs, progress: text }));
+      const { lsn } = await pool.write(request, (db, commit) =>
+        withLease(db, claim, () => jobQueue.hold(db, commit, claim, { holdMs, progress })),
+      );
       return { lsn };
     },
   );
@@ -130,7 +133,9 @@ export function registerClaims(app: FastifyInstance, { pool, watch, settings }: 
       const changes = readOperations(operations);
       const claim = readClaim(request.params);
       const { value, lsn } = await pool.write(request, (db, commit) =>
-        endJob(db, commit, claim) ? runOperations({ pool, db, commit, space }, changes) : null,
+        withLease(db, claim, () => jobQueue.complete(db, commit, claim)) === "completed"
+          ? runOperations({ pool, db, commit, space }, changes)
+          : null,
       );
       return { lsn, results: value };
     },
@@ -155,7 +160,9 @@ export function registerClaims(app: FastifyInstance, { pool, watch, settings }: 
       const { error, retries = RETRIES } = requireBody(request) as unknown as Static<typeof FailBody>;
       const failure = { error: error.slice(0, MAX_ERROR_LETTERS).toWellFormed(), retries };
       const claim = readClaim(request.params);
-      const { value } = await pool.write(request, (db, commit) => failJob(db, commit, claim, failure));
+      const { value } = await pool.write(request, (db, commit) =>
+        withLease(db, claim, () => jobQueue.fail(db, commit, claim, failure)),
+      );
       return { state: value };
     },
   );

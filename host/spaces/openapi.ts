@@ -4,9 +4,7 @@
  */
 import type { FastifyInstance, FastifySchema, RouteOptions } from "fastify";
 import { Type, type TObject, type TSchema } from "typebox";
-import { PROBLEM_TYPE } from "../../shared/wire/problem.ts";
 import { sharedHeaders, LsnHeader, EtagHeader } from "./http/header-schemas.ts";
-import { STATUS_CODES } from "../../shared/net/node-http.ts";
 
 /** Meaning of a status, or its details. */
 export type DocumentedResponse = string | DetailedResponse;
@@ -136,7 +134,9 @@ const refusalsOf = (
   429: "too many requests: try again after Retry-After",
 });
 
-const PROBLEM = { [PROBLEM_TYPE]: { schema: { $ref: "#/components/schemas/Problem" } } };
+// An `import` from `node:http` would load a second HTTP client.
+const { STATUS_CODES } = process.getBuiltinModule("node:http");
+const PROBLEM = { "application/problem+json": { schema: { $ref: "#/components/schemas/Problem" } } };
 
 const responsesOf = (answers: DocumentedResponses): Record<string, unknown> =>
   Object.fromEntries(

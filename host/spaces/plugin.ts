@@ -18,8 +18,8 @@ import { registerSpaces } from "./space-routes.ts";
 import { TombstonePurge } from "./tables/tombstone-purge.ts";
 import { registerTransactions } from "./transaction-routes.ts";
 import { registerUploads } from "./upload-routes.ts";
-import { SchemaCheck } from "../../shared/schema-check.ts";
 import type { TSchema } from "typebox";
+import { Check, Compile, Errors, type Validator } from "typebox/schema";
 import { HotspareError } from "../../shared/errors.ts";
 
 export { newestLsn, schema } from "./tables/schema.ts";
@@ -43,15 +43,20 @@ const spaces = ((app: FastifyInstance, { pool, clock, settings }: AppOptions) =>
 
 export default spaces;
 
+/** Compiling a schema takes milliseconds, about as long as so many checks without it. */
+const UNCOMPILED_CHECKS = 50;
+
 /**
  * Checks a request against its TypeBox schema, without converting, adding or removing anything. Validator compiler for
  * Fastify.
  */
 const compileValidator: FastifySchemaCompiler<TSchema> = ({ schema, httpPart }) => {
-  const validator = new SchemaCheck(schema);
+  let checks = 0;
+  let compiled: Validator | null = null;
   return (value: unknown) => {
-    if (validator.Check(value)) return { value };
-    const [first] = validator.Errors(value);
+    if (++checks > UNCOMPILED_CHECKS) compiled ??= Compile(schema);
+    if (compiled?.Check(value) ?? Check(schema, value)) return { value };
+    const [, [first]] = Errors(schema, value);
     const { instancePath = "", keyword = "", message = "is not accepted" } = first ?? {};
     const reason = `${instancePath} ${keyword === "boolean" ? "is not known" : message}`.trim();
     return { error: refusal(httpPart ?? "body", reason) };

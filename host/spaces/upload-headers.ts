@@ -1,7 +1,6 @@
 /** Reads and writes the header fields of the tus protocol (1.0). */
 import type { IncomingHttpHeaders } from "node:http";
 import { HotspareError } from "../../shared/errors.ts";
-import { readCount } from "../../shared/wire/headers.ts";
 import { MAX_FILE_BYTES } from "../app/files.ts";
 import type { Upload, UploadPlan } from "../app/uploads.ts";
 import { checkMediaType, DEFAULT_MEDIA_TYPE } from "./http/file-body.ts";
@@ -45,17 +44,19 @@ function plannedLength(headers: IncomingHttpHeaders): number | null {
 export function readLength(headers: IncomingHttpHeaders): number | null {
   const field = headers["upload-length"];
   if (field === undefined) return null;
-  const length = readCount(field);
-  if (length === null) throw invalid("Upload-Length must be one whole number");
+  const length = readBytes("Upload-Length", field);
   if (length > MAX_FILE_BYTES) throw new HotspareError("HS_FILE_TOO_LARGE", { accepted: MAX_FILE_BYTES });
   return length;
 }
 
 /** @throws {HotspareError} HS_REQUEST_INVALID */
-export function readOffset(headers: IncomingHttpHeaders): number {
-  const offset = readCount(headers["upload-offset"]);
-  if (offset === null) throw invalid("Upload-Offset must be one whole number");
-  return offset;
+export const readOffset = (headers: IncomingHttpHeaders): number =>
+  readBytes("Upload-Offset", headers["upload-offset"]);
+
+function readBytes(name: string, field: unknown): number {
+  const bytes = typeof field === "string" && /^\d{1,16}$/.test(field) ? Number(field) : null;
+  if (bytes === null || !Number.isSafeInteger(bytes)) throw invalid(`${name} must be one whole number`);
+  return bytes;
 }
 
 /** Returns the fields with the progress of an upload, for a client that continues it. */

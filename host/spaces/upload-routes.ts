@@ -6,13 +6,11 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Type, type Static } from "typebox";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
-import { LSN_HEADER } from "../../shared/wire/headers.ts";
 import type { FilePlace } from "../app/files.ts";
 import type { Upload } from "../app/uploads.ts";
 import type { Pool } from "../app/pool.ts";
-import { requestHasBody } from "../app/request-hash.ts";
 import { UploadCreateHeaders, UploadAppendHeaders, UploadOffsetHeader, TusHeaders } from "./http/header-schemas.ts";
-import { acceptStreams, incomingBytes, rejectsBeforeBody } from "./http/file-body.ts";
+import { acceptStreams, announcedBytes, incomingBytes, rejectsBeforeBody } from "./http/file-body.ts";
 import { SpaceParams, UploadParams } from "./http/limits.ts";
 import { formatTag } from "./http/preconditions.ts";
 import { storedPath } from "./tables/path-forms.ts";
@@ -91,7 +89,7 @@ function registerCreate(app: FastifyInstance, pool: Pool, { expiry, pathOf }: Ru
       const plan = readPlan(request.headers, space);
       if (rejectsBeforeBody(request)) await pool.read(request, (db) => void requireSpace(db, space));
       // Stores the bytes of the first request. A file of length 0 is complete without any.
-      const hasBytes = plan.length === 0 || requestHasBody(request.raw);
+      const hasBytes = plan.length === 0 || announcedBytes(request) > 0;
       const beginning = hasBytes ? await pool.files.store(incomingBytes(request)) : undefined;
       const { value } = await pool.write(request, (db, commit) => {
         requireSpace(db, space);
@@ -134,7 +132,7 @@ function registerAppend(app: FastifyInstance, pool: Pool, { expiry, pathOf }: Ru
       const { upload, file, lsn } = await pool.files.uploads.append(id, incomingBytes(request), how);
       if (file !== null) reply.header("etag", formatTag(file.lsn));
       // The upload's writes are not part of the request, and the response's LSN must not be older than the file.
-      reply.header(LSN_HEADER, String(lsn));
+      reply.header("hotspare-lsn", String(lsn));
       return reply
         .code(204)
         .headers({ "upload-offset": upload.received, ...expiry() })

@@ -43,6 +43,18 @@ export function addJob(db: Db, commit: Commit, name: string, data: unknown, opti
   return insertJob(db, commit, readNew(name, data, options));
 }
 
+/** `jobQueue.add`. */
+export function addJobWithId(
+  db: Db,
+  commit: Commit,
+  { id, name, data }: { readonly id: string; readonly name: string; readonly data: unknown },
+  options: JobOptions,
+): boolean {
+  if (typeof id !== "string" || id === "" || options.key !== undefined)
+    throw wrongJob(name, "jobQueue.add needs an id, a text that is not empty, in place of a key");
+  return insertJob(db, commit, { ...readNew(name, data, options), id });
+}
+
 /**
  * Returns a statement that adds a job, for a worker: `complete(newJob("mail", { id }))` adds it exactly if this job ends.
  * @throws {HotspareError} HS_JOB_INVALID as `addJob`
@@ -86,7 +98,7 @@ function readKey(name: string, key: unknown): string | null {
   throw wrongJob(name, `key: found ${found}, expected a text`);
 }
 
-export interface NewJob {
+interface NewJob {
   /** `null`: it gets one. */
   readonly id: string | null;
   /** Its id if a job of another name has the first one. Missing: then this job is not added. */
@@ -98,7 +110,7 @@ export interface NewJob {
 }
 
 /** Returns whether no job had this id. @throws {HotspareError} HS_JOB_INVALID */
-export function insertJob(db: Db, commit: Commit, job: NewJob): boolean {
+function insertJob(db: Db, commit: Commit, job: NewJob): boolean {
   const [sql, ...parameters] = insertOf(job, job.id === null ? nextId(db, commit) : null);
   return namingTables(job.name, () => runInCommit(db, [`${sql} returning id`, ...parameters], commit).length > 0);
 }

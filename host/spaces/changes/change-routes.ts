@@ -3,14 +3,14 @@ import { Readable } from "node:stream";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import { Type, type Static } from "typebox";
 import { HotspareError } from "../../../shared/errors.ts";
-import { LSN_HEADER } from "../../../shared/wire/headers.ts";
 import type { ChangeHub } from "./change-hub.ts";
 import { changePageText, readChangePage, type ChangePage, type ChangeQuery } from "./change-page.ts";
 import type { ChangeReader } from "./change-reader.ts";
 import { isStillAllowed } from "../http/authorization.ts";
 import { MAX_PATH_BYTES, SpaceParams } from "../http/limits.ts";
 import { limitOf, PageLimit } from "../http/page.ts";
-import { announceWait, readWait, wasSentBefore } from "../http/waiting.ts";
+import { announceWait, wasSentBefore } from "../../app/proxied-request.ts";
+import { readWait } from "../http/waiting.ts";
 
 const LSN = /^(?:0|[1-9][0-9]{0,14})$/;
 const PAGE_BYTES = 4 * 1024 * 1024;
@@ -79,7 +79,7 @@ async function answerPage(request: ChangesRequest, reply: FastifyReply, hub: Cha
   const page = await (waitMs === 0
     ? hub.pool.read(request, (db, seen) => readChangePage(db, seen, query, Number(since)))
     : waitForPage(request, openReader(reply, hub, query, Number(since)), { reply, waitMs }));
-  return reply.type("application/json").header(LSN_HEADER, String(page.next)).send(changePageText(page));
+  return reply.type("application/json").header("hotspare-lsn", String(page.next)).send(changePageText(page));
 }
 
 async function waitForPage(
@@ -90,7 +90,7 @@ async function waitForPage(
   try {
     const page = await reader.begin(request);
     if (page.commits.length > 0 || page.more) return page;
-    announceWait(request, reply);
+    announceWait(reply);
     const later = await reader.next(waitMs);
     // A client that has lost the right meanwhile learns that with its next request.
     return isStillAllowed(request) ? later : page;

@@ -5,7 +5,7 @@
  */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { HotspareError } from "../../../shared/errors.ts";
-import { wasSentBefore } from "./waiting.ts";
+import { wasSentBefore } from "../../app/proxied-request.ts";
 import type { AppOptions } from "../../app/app.ts";
 import { callerOf, isAllowed, readableSpaces, type Caller, type Right } from "./caller.ts";
 import type { AppSettings } from "../../app/app-settings.ts";

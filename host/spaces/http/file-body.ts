@@ -3,8 +3,8 @@
  * reads the body.
  */
 import type { FastifyInstance, FastifyRequest } from "fastify";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
-import { wasSentBefore } from "./waiting.ts";
+import { HotspareError } from "../../../shared/errors.ts";
+import { wasSentBefore } from "../../app/proxied-request.ts";
 
 export const DEFAULT_MEDIA_TYPE = "application/octet-stream";
 const TYPE = /^[\w.+!#$&^-]+\/[\w.+!#$&^-]+(?:\s*;[\t -~]*)?$/;
@@ -26,9 +26,13 @@ export async function* incomingBytes({ raw }: FastifyRequest): AsyncGenerator<Bu
   try {
     yield* raw.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>;
   } catch (cause) {
-    throw new HotspareError("HS_BODY_INVALID", { reason: `it broke off (${reasonOf(cause)})` }, { cause });
+    throw new HotspareError("HS_BODY_INVALID", { reason: `it broke off (${(cause as Error).message})` }, { cause });
   }
 }
+
+/** Returns the length of the request's body; `Infinity`: it comes in chunks, and may have any. */
+export const announcedBytes = ({ headers }: FastifyRequest): number =>
+  headers["transfer-encoding"] === undefined ? Number(headers["content-length"] ?? 0) : Infinity;
 
 /** @throws {HotspareError} HS_REQUEST_INVALID if the type cannot be sent in a response header */
 export function checkMediaType(type: string): string {
@@ -58,7 +62,6 @@ export function rejectPartialContent({ headers }: FastifyRequest): void {
  * caused the state that would refuse it. Then the key has the answer, which needs the body.
  */
 export function rejectsBeforeBody(request: FastifyRequest): boolean {
-  const { headers } = request;
-  const isLarge = headers["transfer-encoding"] !== undefined || Number(headers["content-length"] ?? 0) > LARGE_BYTES;
-  return isLarge && headers["idempotency-key"] === undefined && !wasSentBefore(request);
+  const isLarge = announcedBytes(request) > LARGE_BYTES;
+  return isLarge && request.headers["idempotency-key"] === undefined && !wasSentBefore(request);
 }

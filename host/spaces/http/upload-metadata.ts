@@ -1,6 +1,6 @@
 /** Parses `Upload-Metadata` (tus 1.0): pairs of a name and a base64 value that describe an upload. */
-import { decodeUtf8 } from "../../../shared/decode-utf8.ts";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { isUtf8 } from "node:buffer";
+import { HotspareError } from "../../../shared/errors.ts";
 
 const MAX_LENGTH = 4000;
 const PAIR = /^([!-+\--~]+)(?: +([A-Za-z0-9+/]*={0,2}))?$/;
@@ -20,11 +20,9 @@ export function parseMetadata(field: string): ReadonlyMap<string, string> {
 }
 
 function textOf(name: string, base64: string): string {
-  try {
-    return decodeUtf8(Buffer.from(base64, "base64"));
-  } catch (error) {
-    throw invalid(`has a ${name} that no text is: ${reasonOf(error)}`);
-  }
+  const bytes = Buffer.from(base64, "base64");
+  if (!isUtf8(bytes)) throw invalid(`has a ${name} that is not UTF-8`);
+  return new TextDecoder().decode(bytes);
 }
 
 const invalid = (what: string): HotspareError =>

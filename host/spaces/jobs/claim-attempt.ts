@@ -7,12 +7,12 @@ import { Type, type Static } from "typebox";
 import type { Pool } from "../../app/pool.ts";
 import { isStillAllowed } from "../http/authorization.ts";
 import type { SpaceParams } from "../http/limits.ts";
-import { announceWait, readWait, wasSentBefore } from "../http/waiting.ts";
+import { announceWait, wasSentBefore } from "../../app/proxied-request.ts";
+import { readWait } from "../http/waiting.ts";
 import { requireSpace } from "../tables/space-table.ts";
-import type { Claim } from "../../app/jobs/tables/job-statements.ts";
-import { claimJobs, waitingJobs, type Wanted } from "./claim-table.ts";
+import { jobQueue, type Lease } from "../../app/jobs/job-queue.ts";
 import { requireJobs } from "../tables/job-table.ts";
-import type { JobWatch, WaitingWorker } from "./job-watch.ts";
+import type { JobWatch, WaitingWorker, Wanted } from "./job-watch.ts";
 
 export const ClaimQuery = Type.Object({
   wait: Type.Optional(Type.String({ description: "how long to wait for a job, such as 30s; at most 60s" })),
@@ -43,7 +43,7 @@ export class ClaimAttempt {
     this.#space = options.request.params.space;
   }
 
-  async run(): Promise<readonly Claim[]> {
+  async run(): Promise<readonly Lease[]> {
     const { watch, request, reply, wanted } = this.#options;
     const waitMs = readWait(request.query.wait);
     // Opened before the first read, so that it ends with the term that answers that.
@@ -56,16 +56,16 @@ export class ClaimAttempt {
     }
   }
 
-  async #claimWithin(worker: WaitingWorker, waitMs: number): Promise<readonly Claim[]> {
+  async #claimWithin(worker: WaitingWorker, waitMs: number): Promise<readonly Lease[]> {
     const { request, reply } = this.#options;
     const isThere = await this.#look(request);
     const known = isThere || mayHaveClaimed(request) ? await this.#claim() : [];
     if (known.length > 0 || waitMs === 0 || wasSentBefore(request)) return known;
-    announceWait(request, reply);
+    announceWait(reply);
     return await this.#claimLater(worker, waitMs);
   }
 
-  async #claimLater(worker: WaitingWorker, waitMs: number): Promise<readonly Claim[]> {
+  async #claimLater(worker: WaitingWorker, waitMs: number): Promise<readonly Lease[]> {
     const { clock } = this.#options.watch;
     const untilMs = clock.monotonicMs() + waitMs;
     for (let leftMs = waitMs; leftMs > 0; leftMs = untilMs - clock.monotonicMs()) {
@@ -83,7 +83,7 @@ export class ClaimAttempt {
     return await pool.read(from, (db) => {
       requireSpace(db, this.#space);
       requireJobs(db);
-      return [...waitingJobs(db, wanted.names, 1).values()].some((count) => count > 0);
+      return wanted.names.some((name) => jobQueue.countWaiting(db, name, 1) > 0);
     });
   }
 
@@ -91,12 +91,12 @@ export class ClaimAttempt {
    * Claims in a write with a number, because this request may need several. A repeated request finds the results of the
    * first one under the same numbers, up to the one that claimed something.
    */
-  async #claim(): Promise<readonly Claim[]> {
+  async #claim(): Promise<readonly Lease[]> {
     const { pool, request, wanted, holdMs } = this.#options;
     for (;;) {
       this.#writes += 1;
       const { value, replayed } = await pool.write(request, `claim ${this.#writes}`, (db, commit) =>
-        claimJobs(db, commit, wanted, holdMs),
+        jobQueue.claim(db, commit, { ...wanted, holdMs }),
       );
       if (value.length > 0 || !replayed) return value;
     }

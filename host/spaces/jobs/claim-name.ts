@@ -3,7 +3,7 @@
  */
 import { Type, type Static } from "typebox";
 import { SpaceName } from "../http/limits.ts";
-import type { Claim } from "../../app/jobs/tables/job-statements.ts";
+import type { Lease } from "../../app/jobs/job-queue.ts";
 
 const NAME = /^(\d{1,16})\.([A-Za-z0-9_-]{1,700})$/;
 
@@ -13,7 +13,7 @@ export const ClaimParams = Type.Object({ space: SpaceName, claim: ClaimName });
 /** @param id of the job without its space. */
 export const claimName = (id: string, token: number): string => `${token}.${Buffer.from(id).toString("base64url")}`;
 
-export function readClaim({ space, claim }: Static<typeof ClaimParams>): Claim {
+export function readClaim({ space, claim }: Static<typeof ClaimParams>): Lease {
   const [, token, id = ""] = NAME.exec(claim) ?? [];
   return { id: `${space}/${Buffer.from(id, "base64url").toString()}`, token: Number(token) };
 }

@@ -3,11 +3,18 @@
  * many as there are jobs, the one that has waited longest first. It has timers only while a worker waits, so a pool
  * without jobs pays nothing.
  */
-import { sleep, type Clock } from "../../../shared/clock.ts";
+import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { News } from "../../app/jobs/news.ts";
+import { jobQueue } from "../../app/jobs/job-queue.ts";
 import type { Pool } from "../../app/pool.ts";
-import { waitingJobs, type Wanted } from "./claim-table.ts";
+import type { Db } from "../../store/sqlite/db.ts";
+
+/** What a worker asks for. */
+export interface Wanted {
+  /** Names of jobs with their space; earlier ones come first. */
+  readonly names: readonly string[];
+  readonly limit: number;
+}
 
 export interface JobWatchOptions {
   readonly pool: Pick<Pool, "read" | "on">;
@@ -43,16 +50,17 @@ export class JobWatch {
   readonly #options: JobWatchOptions;
   /** In the order in which they began to wait. */
   readonly #workers = new Set<Entry>();
-  readonly #news: News;
-  /** Whether a loop looks for jobs, which it does while a worker waits. */
+  /** Whether something has changed since the last look began. */
+  #hasChanged = false;
   #isLooking = false;
+  /** Ends the wait after a look that failed. */
+  #cancelAgain: Cancel | null = null;
 
   constructor(options: JobWatchOptions) {
     const { pool, clock } = options;
     this.clock = clock;
     this.#options = options;
-    this.#news = new News(clock);
-    pool.on("change", () => this.#news.tell());
+    pool.on("change", () => this.#changed());
     pool.on("standby", () => this.endAll());
   }
 
@@ -81,7 +89,7 @@ export class JobWatch {
     this.#workers.delete(entry);
     entry.wake?.();
     // What it was woken for may be there still.
-    this.#news.tell();
+    this.#changed();
   }
 
   async #wait(entry: Entry, waitMs: number): Promise<void> {
@@ -89,45 +97,49 @@ export class JobWatch {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancel = this.clock.after(waitMs, resolve);
     entry.wake = resolve;
-    this.#news.tell();
-    if (!this.#isLooking) void this.#look();
+    this.#changed();
     await promise;
     entry.wake = null;
     cancel();
   }
 
-  async #look(): Promise<void> {
+  #changed(): void {
+    this.#hasChanged = true;
+    this.#cancelAgain?.();
+    if (this.#isLooking || this.#workers.size === 0) return;
     this.#isLooking = true;
-    while ([...this.#workers].some(({ wake }) => wake !== null)) {
-      this.#news.take();
-      const restMs = await this.#wakeWorkers();
-      await sleep(this.clock, LOOK_GAP_MS);
-      await this.#news.rest(restMs);
+    // The event that has changed something may end the workers, too.
+    queueMicrotask(() => void this.#lookWhileChanged());
+  }
+
+  async #lookWhileChanged(): Promise<void> {
+    while (this.#hasChanged && [...this.#workers].some(({ wake }) => wake !== null)) {
+      this.#hasChanged = false;
+      await this.#look();
+      await new Promise<void>((resolve) => this.clock.after(LOOK_GAP_MS, resolve));
     }
     this.#isLooking = false;
   }
 
-  /** Returns when to look again if nothing changes. */
-  async #wakeWorkers(): Promise<number> {
+  async #look(): Promise<void> {
     const workers = [...this.#workers];
-    const names = new Set(workers.flatMap(({ wanted }) => wanted.names));
-    const most = workers.reduce((sum, { wanted }) => sum + wanted.limit, 0);
+    const names = [...new Set(workers.flatMap(({ wanted }) => wanted.names))];
+    const max = workers.reduce((sum, { wanted }) => sum + wanted.limit, 0);
     try {
-      this.#wakeFor(await this.#options.pool.read("local", (db) => waitingJobs(db, names, most)));
-      return Infinity;
+      const count = (db: Db): Map<string, number> =>
+        new Map(names.map((name) => [name, jobQueue.countWaiting(db, name, max)]));
+      this.#wakeFor(await this.#options.pool.read("local", count));
     } catch (error) {
       if (!(error instanceof HotspareError)) throw error;
-      return AGAIN_MS;
+      if (!this.#hasChanged) this.#cancelAgain = this.clock.after(AGAIN_MS, () => this.#changed());
     }
   }
 
   /** Workers that were woken before and still claim come first, because their jobs are not claimed yet. */
   #wakeFor(jobs: Map<string, number>): void {
-    const [claiming, waiting] = [true, false].map((isAwake) =>
-      [...this.#workers].filter(({ wake }) => (wake === null) === isAwake),
-    );
-    for (const { wanted } of claiming ?? []) take(jobs, wanted);
-    for (const { wanted, wake } of waiting ?? []) if (take(jobs, wanted) > 0) wake?.();
+    const workers = [...this.#workers];
+    for (const { wanted, wake } of workers) if (wake === null) take(jobs, wanted);
+    for (const { wanted, wake } of workers) if (wake !== null && take(jobs, wanted) > 0) wake();
   }
 }
 

@@ -5,7 +5,7 @@
 import { Type, type Static } from "typebox";
 import { parseDuration } from "../../../shared/config/settings/duration.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { insertJob as insertRow } from "../../app/jobs/add-job.ts";
+import { jobQueue } from "../../app/jobs/job-queue.ts";
 import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { checkDocumentId, checkDocumentText } from "../http/limits.ts";
@@ -72,7 +72,13 @@ export function insertJob(
 ): { readonly id: string; readonly isNew: boolean } {
   requireJobs(db);
   const id = key ?? newId(db, commit, index);
-  const isNew = insertRow(db, commit, { id: `${space}/${id}`, name: `${space}/${name}`, data, delayMs, priority });
+  const isNew = jobQueue.add(db, commit, {
+    id: `${space}/${id}`,
+    name: `${space}/${name}`,
+    data,
+    after: delayMs,
+    priority,
+  });
   return { id, isNew };
 }
 

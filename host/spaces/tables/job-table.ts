@@ -1,16 +1,9 @@
 /** Jobs of spaces in the store: reading, listing, deleting, and running failed ones again. */
 import { HotspareError } from "../../../shared/errors.ts";
-import { runInCommit } from "../../app/jobs/tables/commit-values.ts";
-import * as sql from "../../app/jobs/tables/job-statements.ts";
-import type { Db, Row } from "../../store/sqlite/db.ts";
+import { jobQueue, type QueuedJob } from "../../app/jobs/job-queue.ts";
+import type { Db } from "../../store/sqlite/db.ts";
 import type { Commit } from "../../store/store.ts";
 import type { PageItem, PageRequest } from "../http/page.ts";
-
-/** The step under which a worker over HTTP stores its progress. */
-export const PROGRESS = "progress";
-
-const COLUMNS = `id, name, iif(state = 'alone', 'waiting', state) as state, priority, failures + crashes as failures,
-  error, data, (select result from job_steps where job = jobs.id and job_steps.name = '${PROGRESS}') as progress`;
 
 /**
  * The tables exist from the end of an upgrade on, because a host with an older program could not take over a state that
@@ -26,9 +19,9 @@ const hasJobs = (db: Db): boolean =>
 /** @throws {HotspareError} HS_JOB_ABSENT, HS_UPGRADE_NEEDED */
 export function readJob(db: Db, space: string, id: string): string {
   requireJobs(db);
-  const row = db.prepare(`select ${COLUMNS} from jobs where id = ?`).get(`${space}/${id}`);
-  if (row === undefined) throw new HotspareError("HS_JOB_ABSENT", { id, space });
-  return jobText(row, space);
+  const job = jobQueue.find(db, `${space}/${id}`);
+  if (job === null) throw new HotspareError("HS_JOB_ABSENT", { id, space });
+  return jobText(job, space);
 }
 
 /** @param isFailed only those that were set aside */
@@ -41,16 +34,18 @@ export function* listJobs(
   // Without the index a page of failed jobs would read all others.
   const source = isFailed ? "jobs indexed by jobs_set_aside where state = 'failed' and" : "jobs where";
   const rows = db
-    .prepare(`select ${COLUMNS} from ${source} id >= max(?, ?) and id > ? and id < ? order by id limit ?`)
+    .prepare(`select id from ${source} id >= max(?, ?) and id > ? and id < ? order by id limit ?`)
     .iterate(`${space}/${prefix}`, `${space}/${after}`, `${space}/${after}`, endOf(space), limit + 1);
-  for (const row of rows) yield { key: idIn(row, space), text: jobText(row, space) };
+  for (const { id } of rows) {
+    const job = jobQueue.find(db, String(id));
+    if (job !== null) yield { key: job.id.slice(space.length + 1), text: jobText(job, space) };
+  }
 }
 
 /** Deletes a job in any state. A worker that has it can write nothing more for it. @throws {HotspareError} HS_JOB_ABSENT */
 export function deleteJob(db: Db, commit: Commit, space: string, id: string): void {
   requireJobs(db);
-  if (!change(db, commit, sql.deleteJobs("select ?"), `${space}/${id}`))
-    throw new HotspareError("HS_JOB_ABSENT", { id, space });
+  if (!jobQueue.remove(db, commit, `${space}/${id}`)) throw new HotspareError("HS_JOB_ABSENT", { id, space });
 }
 
 /**
@@ -59,15 +54,10 @@ export function deleteJob(db: Db, commit: Commit, space: string, id: string): vo
  */
 export function retryJob(db: Db, commit: Commit, space: string, id: string): void {
   requireJobs(db);
-  const failed = "select id from jobs where id = ? and state in ('failed', 'later', 'waiting', 'alone')";
-  if (change(db, commit, sql.retryJobs(failed), `${space}/${id}`)) return;
+  if (jobQueue.retry(db, commit, `${space}/${id}`)) return;
   readJob(db, space, id);
   throw new HotspareError("HS_PRECONDITION_FAILED", { id });
 }
-
-/** Returns whether there was a job to change. */
-const change = (db: Db, commit: Commit, statements: readonly string[], id: string): boolean =>
-  statements.map((statement) => runInCommit(db, [statement, id], commit)).at(-1)?.length === 1;
 
 /** Deletes jobs of a space until their contents exceed `maxBytes`. Returns whether none is left. */
 export function clearJobs(
@@ -101,11 +91,16 @@ export function clearJobs(
 /** The first text after all that begin with the space and a slash. A zero follows the slash in ASCII. */
 const endOf = (space: string): string => `${space}0`;
 
-const idIn = (row: Row, space: string): string => String(row["id"]).slice(space.length + 1);
-
 /** Builds the text by hand, so that the data keeps its exact text. */
-export function jobText(row: Row, space: string): string {
-  const { name, state, priority, failures, error } = row;
-  const texts = { id: idIn(row, space), name: String(name).slice(space.length + 1), state, priority, failures, error };
-  return `${JSON.stringify(texts).slice(0, -1)},"progress":${String(row["progress"])},"data":${String(row["data"])}}`;
+export function jobText(job: QueuedJob, space: string): string {
+  const { id, name, state, priority, failures, error, progressJson, dataJson } = job;
+  const texts = {
+    id: id.slice(space.length + 1),
+    name: name.slice(space.length + 1),
+    state,
+    priority,
+    failures,
+    error,
+  };
+  return `${JSON.stringify(texts).slice(0, -1)},"progress":${progressJson ?? "null"},"data":${dataJson}}`;
 }

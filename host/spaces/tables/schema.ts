@@ -2,10 +2,12 @@
  * Tables of spaces. New entries are only added at the end. A deleted document stays as a tombstone (`value` null), so
  * that the change feed reports it. A deleted space also loses its documents, files and tombstones.
  */
-import { RICH_SCHEMA_FORMAT as JOBS_FORMAT } from "../../../shared/formats/journal/record-versions.ts";
 import { fileTables } from "../../app/files/file-tables.ts";
 import { jobTables } from "../../app/jobs/tables/job-tables.ts";
 import type { SchemaEntry } from "../../store/schema/schema-entries.ts";
+
+/** The version of records that came with jobs. */
+const JOBS_FORMAT = 2;
 
 export const schema: readonly SchemaEntry[] = [
   {

@@ -124,7 +124,8 @@ describe("a worker", () => {
 
   it("loses its job to the next worker when it is silent for too long, and can change nothing then", async () => {
     await add({ key: "a" });
-    const first = await claimOne({ hold: "50ms" });
+    // The report shortens the claim, so that it runs out only once on a busy machine, too.
+    const first = await claimOne({ hold: "1m" });
     expect((await say(first, "report", { hold: "50ms", progress: { page: 7 } })).statusCode).toBe(200);
     const second = await claimOne({}, "30s");
     expect(second).toMatchObject({

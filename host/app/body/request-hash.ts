@@ -8,8 +8,8 @@
  */
 import { createHash, type Hash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import { HotspareError } from "../../shared/errors.ts";
-import type { Sha256 } from "../../shared/ids.ts";
+import { HotspareError } from "../../../shared/errors.ts";
+import type { Sha256 } from "../../../shared/ids.ts";
 
 export class RequestHash {
   readonly #hash: Hash;
