@@ -117,7 +117,7 @@ const VAGUE_ROW = new RegExp(`\\[\\s*"${VAGUE}.*?"`, "g");
 const TABLE = /\.each\b(?:(?!\.each\b)[^])*?\)\(\s*"%s/g;
 
 const source = readSource("shared", "host", "proxy", "deploy", "examples");
-const tests = readSource("test");
+const tests = readSource("test", "bench");
 
 describe("the source", () => {
   it.each(BANS)("has no $name where it is banned", ({ name, pattern, use, allowed }) => {

@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { until } from "../until.ts";
-import type { BenchReport } from "./proxy/bench-run.ts";
-import { processTree } from "./proxy/process-cost.ts";
-import { findTools } from "./proxy/tools.ts";
+import type { BenchReport } from "../../bench/proxy/bench-run.ts";
+import { processTree } from "../../bench/proxy/process-cost.ts";
+import { findTools } from "../../bench/proxy/tools.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "hotspare-bench-test-"));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -45,7 +45,16 @@ describe.skipIf(process.platform !== "linux")("a run", () => {
 });
 
 function start(only: string, seconds: string): ChildProcess {
-  const args = [join(import.meta.dirname, "proxy.ts"), "--only", only, "--seconds", seconds, "--rounds", "1", "--json"];
+  const args = [
+    join(import.meta.dirname, "..", "..", "bench", "proxy.ts"),
+    "--only",
+    only,
+    "--seconds",
+    seconds,
+    "--rounds",
+    "1",
+    "--json",
+  ];
   return spawn(process.execPath, args, {
     env: { ...process.env, TMPDIR: folder },
     stdio: ["ignore", "pipe", "inherit"],

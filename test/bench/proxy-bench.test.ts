@@ -1,17 +1,17 @@
 /** Tests the parts of the proxy benchmark that do not depend on speed: its options and its calculations. */
 import { describe, expect, it } from "vitest";
-import { readCommand } from "./proxy/bench-options.ts";
-import { hotspareFailed, planOf, type BenchReport } from "./proxy/bench-run.ts";
-import { inTurn, type Measurement } from "./proxy/comparison.ts";
-import { CONTENDERS, type Contender } from "./proxy/contender.ts";
-import { parseCores, placeOnCores } from "./proxy/cores.ts";
-import { FrameReader, maskedFrame } from "./proxy/echo-frames.ts";
-import { FLOODS } from "./proxy/flood.ts";
-import { LOADS, readFigures } from "./proxy/load.ts";
-import { readStat } from "./proxy/process-cost.ts";
-import { reportText } from "./proxy/report-text.ts";
-import { summarise, summariseFlood } from "./proxy/summary.ts";
-import { type Tools } from "./proxy/tools.ts";
+import { readCommand } from "../../bench/proxy/bench-options.ts";
+import { hotspareFailed, planOf, type BenchReport } from "../../bench/proxy/bench-run.ts";
+import { inTurn, type Measurement } from "../../bench/proxy/comparison.ts";
+import { CONTENDERS, type Contender } from "../../bench/proxy/contender.ts";
+import { parseCores, placeOnCores } from "../../bench/proxy/cores.ts";
+import { FrameReader, maskedFrame } from "../../bench/proxy/echo-frames.ts";
+import { FLOODS } from "../../bench/proxy/flood.ts";
+import { LOADS, readFigures } from "../../bench/proxy/load.ts";
+import { readStat } from "../../bench/proxy/process-cost.ts";
+import { reportText } from "../../bench/proxy/report-text.ts";
+import { summarise, summariseFlood } from "../../bench/proxy/summary.ts";
+import { type Tools } from "../../bench/proxy/tools.ts";
 
 const ALL_TOOLS: Tools = { nginx: "/n", haproxy: "/h", wrk: "/w", h2load: "/l", taskset: "/t" };
 

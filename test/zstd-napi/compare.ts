@@ -3,7 +3,7 @@ import { randomBytes } from "node:crypto";
 import { loadNativeZstd } from "../../shared/formats/checkpoint/native-zstd.ts";
 import { nodeZstd } from "../../shared/formats/checkpoint/node-zstd.ts";
 import type { Zstd } from "../../shared/formats/checkpoint/zstd.ts";
-import { median } from "../bench/proxy/summary.ts";
+import { median } from "../../bench/proxy/summary.ts";
 
 const ROUNDS = 5;
 const PIECES = 128;
