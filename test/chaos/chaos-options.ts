@@ -2,21 +2,11 @@
 import { parseArgs } from "node:util";
 import { numberOption } from "../number-option.ts";
 import { FAULT_KINDS, type FaultKind } from "./fault.ts";
+import type { HarnessOptions } from "./harness.ts";
+import { commonOptions, readCommon, type CommonOptions } from "./run-command.ts";
 
-export interface ChaosOptions {
+export interface ChaosOptions extends Omit<HarnessOptions, "app" | "extra"> {
   readonly minutes: number;
-  readonly seed: number;
-  readonly hosts: number;
-  readonly proxies: number;
-  readonly kinds: readonly FaultKind[];
-  /** Whether the disks of three machines keep the vault, instead of a folder. */
-  readonly onMembers: boolean;
-  readonly keep: boolean;
-}
-
-export interface ChaosCommand extends ChaosOptions {
-  readonly json: boolean;
-  readonly help: boolean;
 }
 
 export const HELP = `node test/chaos/main.ts: a real cluster, clients that remember every answer, and one fault after the other
@@ -38,31 +28,25 @@ Ctrl-C ends the faults, and what happened so far is checked. Exit code 0: nothin
   node test/chaos/main.ts --seed 571 --faults kill,pause
 `;
 
-export function readCommand(args: readonly string[], randomSeed: number): ChaosCommand {
+export function readCommand(args: readonly string[], randomSeed: number): ChaosOptions & CommonOptions {
   const { values } = parseArgs({
     args: [...args],
     options: {
       minutes: { type: "string", default: "1" },
-      seed: { type: "string", default: String(randomSeed) },
+      ...commonOptions(randomSeed),
       hosts: { type: "string", default: "3" },
       proxies: { type: "string", default: "2" },
       faults: { type: "string", default: FAULT_KINDS.join(",") },
       members: { type: "boolean", default: false },
-      keep: { type: "boolean", default: false },
-      json: { type: "boolean", default: false },
-      help: { type: "boolean", default: false },
     },
   });
   return {
     minutes: numberOption("--minutes", values.minutes, { least: 0.01, most: 24 * 60 }),
-    seed: numberOption("--seed", values.seed, { least: 0, most: Number.MAX_SAFE_INTEGER }),
+    ...readCommon(values),
     hosts: numberOption("--hosts", values.hosts, { least: 2, most: 6 }),
     proxies: numberOption("--proxies", values.proxies, { least: 1, most: 6 }),
     kinds: values.faults.split(",").map(faultKind),
     onMembers: values.members,
-    keep: values.keep,
-    json: values.json,
-    help: values.help,
   };
 }
 

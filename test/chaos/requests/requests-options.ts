@@ -1,17 +1,13 @@
 /** Parses the options of a run. @throws with a line for people if they are invalid. */
 import { parseArgs } from "node:util";
 import { numberOption } from "../../number-option.ts";
+import { commonOptions, readCommon, type CommonOptions } from "../run-command.ts";
 
 export interface RequestsOptions {
   readonly seconds: number;
   readonly seed: number;
   readonly clients: number;
   readonly keep: boolean;
-}
-
-export interface RequestsCommand extends RequestsOptions {
-  readonly json: boolean;
-  readonly help: boolean;
 }
 
 export const HELP = `node test/chaos/requests/main.ts: clients that never retry, while the primary is killed, paused and replaced
@@ -27,26 +23,20 @@ Ctrl-C ends the faults, and what happened so far is checked. Exit code 0: no req
 answer was short or wrong; 1: a promise is broken; 2: it was ended before there was anything to judge.
 `;
 
-export function readCommand(args: readonly string[], randomSeed: number): RequestsCommand {
+export function readCommand(args: readonly string[], randomSeed: number): RequestsOptions & CommonOptions {
   const { values } = parseArgs({
     args: [...args],
     options: {
       minutes: { type: "string" },
       seconds: { type: "string" },
-      seed: { type: "string", default: String(randomSeed) },
+      ...commonOptions(randomSeed),
       clients: { type: "string", default: "64" },
-      keep: { type: "boolean", default: false },
-      json: { type: "boolean", default: false },
-      help: { type: "boolean", default: false },
     },
   });
   return {
     seconds: secondsOf(values),
-    seed: numberOption("--seed", values.seed, { least: 0, most: Number.MAX_SAFE_INTEGER }),
+    ...readCommon(values),
     clients: numberOption("--clients", values.clients, { least: 1, most: 4096 }),
-    keep: values.keep,
-    json: values.json,
-    help: values.help,
   };
 }
 

@@ -1,6 +1,6 @@
 /** The conditions at the end of a run, each as a list of violations with examples. Pure. */
 import type { EffectsVerdict } from "./effects.ts";
-import type { FaultTime } from "./pauses.ts";
+import type { FaultTime } from "../incident.ts";
 import type { Failure, Tally } from "./tally.ts";
 
 const MAX_EXAMPLES = 20;
