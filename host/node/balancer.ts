@@ -13,9 +13,9 @@ import { createSuccessorFinder, type SuccessorFinder } from "../operations/succe
 import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
 import { reasonOf } from "../../shared/errors.ts";
 import { INITIAL_BALANCE, stepBalance, type BalanceMove } from "../core/policy/balance.ts";
-import { preferredOver } from "../core/policy/balance-move.ts";
+import { bindingOrder, preferredOver } from "../core/policy/balance-move.ts";
 import { NONE_ELIGIBLE, type EligibleSince } from "../core/policy/eligibility-history.ts";
-import { failbackTargets, stepFailback } from "../core/policy/failback.ts";
+import { stepFailback } from "../core/policy/failback.ts";
 import { poolsServedBy, type RankedHost } from "../core/policy/rank-successors.ts";
 
 export interface HostBalancerOptions {
@@ -135,19 +135,23 @@ export class Balancer {
   /** Returns the hosts to which failback may return the pool, best first. */
   #preferredHosts(id: PoolId): readonly NodeId[] {
     const { self, config } = this.#options;
-    const pool = config().pools.find((one) => one.id === id);
-    if (pool === undefined || config().failback === "manual") return [];
-    return preferredOver(self, failbackTargets(pool, config()));
+    return config().failback === "manual" ? [] : preferredOver(self, this.#orderOf(id));
+  }
+
+  #orderOf(id: PoolId): readonly NodeId[] {
+    const config = this.#options.config();
+    const pool = config.pools.find((one) => one.id === id);
+    return pool === undefined ? [] : bindingOrder(pool, config);
   }
 
   #poolsToBalance(replies: readonly RankedHost[]): readonly BalanceMove[] {
     const { self, served, config, successors, inMaintenance, clock } = this.#options;
-    const { balance, failbackStableMs, pools } = config();
+    const { balance, failbackStableMs } = config();
     if (balance === "manual") return [];
     const own = served().map((pool) => ({
       pool,
       eligible: successors.eligible(replies, pool),
-      preferred: pools.find(({ id }) => id === pool)?.writtenPreferred ?? [],
+      preferred: this.#orderOf(pool),
     }));
     const others = replies.flatMap(({ host, report }) => (report ? [[host, poolsServedBy(report)] as const] : []));
     const load = { self, served: own, others: new Map(others), inMaintenance: inMaintenance() };

@@ -1,5 +1,5 @@
 /** `hotspare pool rebalance`: moves pools one after the other until all hosts serve the same number. */
-import type { BalancingMove } from "../../../host/core/policy/balance-move.ts";
+import { bindingOrder, type BalancingMove } from "../../../host/core/policy/balance-move.ts";
 import { isHotspareError, type HotspareError } from "../../../shared/errors.ts";
 import { homeRulesOf } from "../../../shared/wire/home-order.ts";
 import { excludedNodes } from "../../../shared/formats/revisions/decisions.ts";
@@ -18,24 +18,24 @@ export const poolRebalance: CommandOperation = {
   examples: ["hotspare pool rebalance --dry-run"],
   fields: [],
   plan: async (order) => {
-    const moves = plannedMoves(order);
+    const { moves, idle } = planned(order);
     const texts = moves.map(({ pool, from, to }) => `Pool ${pool} moves from ${from} to ${to}.`);
     const rows = moves.map(({ pool, from, to }) => [pool, from, to]);
     return {
       question: "Spread the pools evenly over the hosts?",
-      effects: moves.length === 0 ? [EVEN] : [...texts, "They move one after the other. No request fails."],
+      effects: moves.length === 0 ? [idle] : [...texts, "They move one after the other. No request fails."],
       button: moves.length === 1 ? "Move 1 pool" : `Move ${moves.length} pools`,
       isDone: moves.length === 0,
       dryRun: {
-        text: moves.length === 0 ? EVEN : `${plainTable(["pool", "from", "to"], rows)}\n\n${UNCHANGED}`,
+        text: moves.length === 0 ? idle : `${plainTable(["pool", "from", "to"], rows)}\n\n${UNCHANGED}`,
         result: { moves, changed: false },
       },
     };
   },
   run: async (order) => {
     const { client, snapshot, context } = order;
-    const moves = plannedMoves(order);
-    if (moves.length === 0) return { text: EVEN, result: { moves, changed: false } };
+    const { moves, idle } = planned(order);
+    if (moves.length === 0) return { text: idle, result: { moves, changed: false } };
     const done: (BalancingMove & { readonly epoch: number; readonly pauseMs: number })[] = [];
     const cause = causeOf(order, "rebalance");
     const spinner = new Spinner(context, "moving pools");
@@ -65,14 +65,22 @@ export const poolRebalance: CommandOperation = {
 };
 
 const EVEN = "All available hosts already serve the same number of pools.";
+const BOUND =
+  "No pool moves to a host that serves fewer, because preferred or failback: auto keeps each one where it is.";
 
-/** @throws {HotspareError} HS_UNREACHABLE if no host answers. */
-function plannedMoves({ client: { config }, snapshot }: Order): readonly BalancingMove[] {
+/** `idle`: what to say without moves. @throws {HotspareError} HS_UNREACHABLE if no host answers. */
+function planned({ client: { config }, snapshot }: Order): {
+  readonly moves: readonly BalancingMove[];
+  readonly idle: string;
+} {
   requireAnswer(snapshot);
   const excluded = excludedNodes(snapshot.decisions);
   const hosts = config.hosts.filter(({ id, candidate }) => candidate && !excluded.includes(id)).map(({ id }) => id);
   const served = poolRows(config, snapshot).flatMap(({ pool, primary, fit }) =>
-    primary === null ? [] : [{ pool, primary, eligible: fit, preferred: homeRulesOf(config, pool).writtenPreferred }],
+    primary === null
+      ? []
+      : [{ pool, primary, eligible: fit, preferred: bindingOrder(homeRulesOf(config, pool), config) }],
   );
-  return planRebalance(served, hosts);
+  const unbound = served.map((pool) => ({ ...pool, preferred: [] }));
+  return { moves: planRebalance(served, hosts), idle: planRebalance(unbound, hosts).length === 0 ? EVEN : BOUND };
 }

@@ -7,7 +7,7 @@ import {
   type BalancingMove,
 } from "../../../host/core/policy/balance-move.ts";
 
-/** A pool with its preferred hosts in the configured order; without any if there is none. */
+/** A pool with its `bindingOrder`. */
 export interface PlacedPool extends BalancedPool {
   readonly preferred: readonly NodeId[];
 }

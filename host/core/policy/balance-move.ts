@@ -2,7 +2,9 @@
  * Where a pool belongs when it is served already, and which pool moves next so that all hosts serve about equally many.
  * Failback, `balance: auto` and `hotspare pool rebalance` share these rules, so none undoes what another one did. Pure.
  */
+import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
+import type { HomeRules } from "../../../shared/wire/home-order.ts";
 
 export interface BalancedPool {
   readonly pool: PoolId;
@@ -17,6 +19,15 @@ export interface BalancingMove {
   readonly to: NodeId;
 }
 
+/**
+ * Returns the order of hosts to which a pool is bound; empty: the load decides. A written order always binds it. The default
+ * order does only if failback keeps it, which leaves that to `balance: auto`.
+ */
+export const bindingOrder = (
+  { preferred, writtenPreferred }: HomeRules,
+  { failback, balance }: Pick<Config, "failback" | "balance">,
+): readonly NodeId[] => (failback === "auto" && balance === "manual" ? preferred : writtenPreferred);
+
 /** Returns the hosts preferred over `self`; all of `preferred` if it does not contain `self`. */
 export function preferredOver(self: NodeId, preferred: readonly NodeId[]): readonly NodeId[] {
   const own = preferred.indexOf(self);
@@ -24,7 +35,7 @@ export function preferredOver(self: NodeId, preferred: readonly NodeId[]): reado
 }
 
 /**
- * Returns those of the `eligible` hosts to which a pool may move from `self`. With a configured order that is only the
+ * Returns those of the `eligible` hosts to which a pool may move from `self`. With a `bindingOrder` that is only the
  * first one before `self`: failback would return the pool from any other.
  */
 export function homesOf(

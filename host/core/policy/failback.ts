@@ -4,7 +4,6 @@
  * after this host's own takeover. So a host that keeps failing gets nothing back, and two hosts cannot pass a pool back
  * and forth quickly.
  */
-import type { Config, PoolConfig } from "../../../shared/config/settings/config.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import { recordEligible, stableHosts, type EligibleSince, type HostInstance } from "./eligibility-history.ts";
 
@@ -27,12 +26,3 @@ export function stepFailback(
   const rests = inMaintenance || nowMs - servingSinceMs < stableMs;
   return { eligibleSince, to: rests ? null : (stable ?? null) };
 }
-
-/**
- * Returns the hosts to which failback may return a pool. With `balance: auto` only a configured order counts: other
- * pools go to the hosts with few pools.
- */
-export const failbackTargets = (
-  { preferred, writtenPreferred }: Pick<PoolConfig, "preferred" | "writtenPreferred">,
-  { balance }: Pick<Config, "balance">,
-): readonly NodeId[] => (balance === "auto" ? writtenPreferred : preferred);

@@ -102,6 +102,26 @@ test("rebalance: dry, then for real, one after the other; and again, with nothin
   expect((await pool("rebalance")).out).toContain("already serve the same number");
 });
 
+test("rebalance: with failback no pool goes to a host from which failback would take it again", async () => {
+  await nodes.stop();
+  const lines = POOLS.map((id) => `  - { id: ${id}, routes: [{ path: /${id} }] }`);
+  nodes = await FakeNodes.start(folder, { extra: ["failback: auto", "pools:", ...lines].join("\n") });
+  serve({ orders: "host-b", search: "host-b", users: "host-b" });
+  const { moves } = JSON.parse((await pool("rebalance", "--dry-run", "--json")).out) as { moves: object[] };
+  expect(moves).toEqual([
+    { pool: "orders", from: "host-b", to: "host-a" },
+    { pool: "users", from: "host-b", to: "host-c" },
+  ]);
+});
+
+test("rebalance: says why nothing moves if all pools prefer their host", async () => {
+  await nodes.stop();
+  const lines = POOLS.map((id) => `  - { id: ${id}, routes: [{ path: /${id} }], preferred: [host-a] }`);
+  nodes = await FakeNodes.start(folder, { extra: ["pools:", ...lines].join("\n") });
+  serve({ orders: "host-a", search: "host-a", users: "host-a" });
+  expect((await pool("rebalance")).out).toContain("preferred or failback: auto keeps each one where it is");
+});
+
 test("rebalance: nothing goes to a host that an operator took out", async () => {
   await nodes.run(["node", "offline", "host-c", "--no-wait"]);
   const { moves } = JSON.parse((await pool("rebalance", "--dry-run", "--json")).out) as { moves: { to: string }[] };

@@ -1,7 +1,8 @@
 /** A pool goes back only to a preferred host that is stable, and never quickly back and forth. */
 import { describe, expect, test } from "vitest";
 import { parseNodeId } from "../../../../shared/ids.ts";
-import { failbackTargets, stepFailback, type FailbackView } from "../../../../host/core/policy/failback.ts";
+import { bindingOrder } from "../../../../host/core/policy/balance-move.ts";
+import { stepFailback, type FailbackView } from "../../../../host/core/policy/failback.ts";
 import { preferredOver } from "../../../../host/core/policy/balance-move.ts";
 import { NONE_ELIGIBLE } from "../../../../host/core/policy/eligibility-history.ts";
 
@@ -130,5 +131,5 @@ test.each([
   ["in the configured order when automatic balancing is on", "auto", [B], [B]],
 ] as const)("a pool fails back %s", (_, balance, writtenPreferred, told) => {
   const preferred = writtenPreferred.length > 0 ? writtenPreferred : [A, B];
-  expect(failbackTargets({ preferred, writtenPreferred }, { balance })).toEqual(told);
+  expect(bindingOrder({ preferred, writtenPreferred }, { failback: "auto", balance })).toEqual(told);
 });
