@@ -6,7 +6,7 @@
  * The store must be opened with full durability. If a commit fails, its outcome is unknown. The writes are then not
  * acknowledged, and the pool ends (`fatal`).
  */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../shared/hash.ts";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, reasonOf } from "../../shared/errors.ts";
 import { randomId, type NodeId, type PoolId, type Sha256 } from "../../shared/ids.ts";
@@ -265,5 +265,4 @@ function headAfter(head: Head, commits: number, logTimeMs: number): Head {
   return { ...head, ...next, hash: hashOf(head.hash, next.slot, next.lsn), logTimeMs };
 }
 
-const hashOf = (previous: string, at: number, last: number): Sha256 =>
-  createHash("sha256").update(`${previous} ${at} ${last}`).digest("hex") as Sha256;
+const hashOf = (previous: string, at: number, last: number): Sha256 => sha256(`${previous} ${at} ${last}`);

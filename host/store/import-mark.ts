@@ -3,14 +3,14 @@
  * applications prevents every host from serving the pool. The fence that begins the import sets the mark, and the
  * record that ends it removes it: every state in between has it.
  */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../shared/hash.ts";
 import type { JournalRecord } from "../../shared/formats/journal/record.ts";
 import type { Sha256 } from "../../shared/ids.ts";
 import type { SqliteConnection } from "./sqlite/connection.ts";
 import { IMPORT_MARK, type SchemaEntry } from "./schema/schema-entries.ts";
 
 const SQL = "-- an import that is not finished";
-const SQL_HASH = createHash("sha256").update(SQL, "utf8").digest("hex");
+const SQL_HASH = sha256(SQL);
 
 /**
  * Returns the schema entry that an importing host puts before the application's. `content`: hash of everything to

@@ -7,6 +7,7 @@ import { createHash, type Hash } from "node:crypto";
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import type { Sha256 } from "../../shared/ids.ts";
 import { FIRST_WRITE_VERSION } from "../../shared/formats/journal/record-versions.ts";
+import { quoteName } from "./sqlite/sql-tokens.ts";
 
 export interface StateHashOptions {
   /** Called from time to time; an error that it throws ends the hashing. */
@@ -98,7 +99,7 @@ function writeTable(sink: Sink, db: DatabaseSync, table: string, beat: () => voi
   sink.uint32(columns.length);
   for (const { name } of columns) sink.text(name);
   const order = list(orderOf(columns), " collate binary");
-  writeRows(sink, db, `select ${list(columns)} from ${quote(table)} order by ${order}`, beat);
+  writeRows(sink, db, `select ${list(columns)} from ${quoteName(table)} order by ${order}`, beat);
 }
 
 function writeRows(sink: Sink, db: DatabaseSync, sql: string, beat: () => void): number {
@@ -144,8 +145,7 @@ function writeValue(sink: Sink, value: SQLOutputValue | undefined): void {
 }
 
 const list = (columns: readonly Column[], ending = ""): string =>
-  columns.map(({ name }) => `${quote(name)}${ending}`).join(", ");
-const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`;
+  columns.map(({ name }) => `${quoteName(name)}${ending}`).join(", ");
 
 /** Collects small pieces, so that the hash function runs once per 64 KiB instead of once per value. */
 class Sink {

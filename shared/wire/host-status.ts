@@ -1,10 +1,10 @@
 /** What a host says of itself to the other hosts: in its status file, and in an answer to one that asks. */
 import { Type, type Static } from "typebox";
+import { Count, Hex256 } from "./message-fields.ts";
 
 /** Largest number of state hashes and restored checkpoints for each pool; the newest ones. */
 export const MAX_CLAIMS = 16;
 
-const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
 const Hash = Type.String({ pattern: "^([0-9a-f]{64})?$" });
 /** What a host has in the folder of a server whose pool has no data yet. */
 const FirstDataReport = Type.Object({
@@ -14,7 +14,7 @@ const FirstDataReport = Type.Object({
   content: Hash,
 });
 export type FirstDataReport = Static<typeof FirstDataReport>;
-const Claim = Type.Object({ slot: Count, hash: Type.String({ pattern: "^[0-9a-f]{64}$" }) });
+const Claim = Type.Object({ slot: Count, hash: Hex256 });
 
 /** Where a host sees the vault and runs, by which it recognises a copy of the vault. */
 const HostHome = Type.Object({

@@ -4,6 +4,7 @@
  */
 import type { DatabaseSync } from "node:sqlite";
 import { HotspareError } from "../../../shared/errors.ts";
+import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 
 export interface LostRows {
   readonly table: string;
@@ -49,13 +50,13 @@ export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null)
     if (!now.includes(name))
       return {
         table: name,
-        deleted: count(db, `select count(*) from past.${quoted(name)}`),
+        deleted: count(db, `select count(*) from past.${quoteName(name)}`),
         changed: 0,
         isDropped: true,
       };
     const shape = shapeOf(db, name);
-    const deleted = count(db, `select count(*) from past.${quoted(name)} p where ${isMissing(shape)}`);
-    const kept = `select count(*) from past.${quoted(name)} p join main.${quoted(name)} m on ${sameKey(shape)}`;
+    const deleted = count(db, `select count(*) from past.${quoteName(name)} p where ${isMissing(shape)}`);
+    const kept = `select count(*) from past.${quoteName(name)} p join main.${quoteName(name)} m on ${sameKey(shape)}`;
     const changed = count(db, `${kept} where (${differs(shape)}) and not (${isMissing(shape)})`);
     return { table: name, deleted, changed, isDropped: false };
   });
@@ -71,18 +72,18 @@ export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withCha
     const others = isDropped ? createAgain(db, table) : [];
     const shape = shapeOf(db, table);
     const names = (shape.isNumbered ? shape.columns : [...new Set([...shape.key, ...shape.columns])])
-      .map(quoted)
+      .map(quoteName)
       .join(", ");
-    const missing = `select ${names} from past.${quoted(table)} p where ${missingIn(db, shape, withChanges)}`;
-    back += changesOf(db, `insert or ignore into main.${quoted(table)} (${names}) ${missing}`);
+    const missing = `select ${names} from past.${quoteName(table)} p where ${missingIn(db, shape, withChanges)}`;
+    back += changesOf(db, `insert or ignore into main.${quoteName(table)} (${names}) ${missing}`);
     for (const sql of others) db.exec(sql);
     const values = shape.columns.filter((column) => !shape.key.includes(column));
     if (!withChanges || values.length === 0) continue;
-    const set = values.map((column) => `${quoted(column)} = p.${quoted(column)}`).join(", ");
+    const set = values.map((column) => `${quoteName(column)} = p.${quoteName(column)}`).join(", ");
     const changed = `${sameKey(shape)} and (${differs(shape)})`;
     back += changesOf(
       db,
-      `update or ignore main.${quoted(table)} as m set ${set} from past.${quoted(table)} p where ${changed}`,
+      `update or ignore main.${quoteName(table)} as m set ${set} from past.${quoteName(table)} p where ${changed}`,
     );
   }
   return back;
@@ -116,11 +117,10 @@ const tablesOf = (db: DatabaseSync, schema: string): readonly string[] =>
 
 const count = (db: DatabaseSync, sql: string): number => Number(Object.values(db.prepare(sql).get() ?? {})[0]);
 const changesOf = (db: DatabaseSync, sql: string): number => Number(db.prepare(sql).run().changes);
-const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 export const sameKey = ({ key }: Shape): string =>
-  key.map((column) => `m.${quoted(column)} is p.${quoted(column)}`).join(" and ");
+  key.map((column) => `m.${quoteName(column)} is p.${quoteName(column)}`).join(" and ");
 export const differs = ({ columns }: Shape): string =>
-  columns.map((column) => `m.${quoted(column)} is not p.${quoted(column)}`).join(" or ");
+  columns.map((column) => `m.${quoteName(column)} is not p.${quoteName(column)}`).join(" or ");
 
 /** Returns a condition for the rows that come back. */
 export const missingIn = (db: DatabaseSync, shape: Shape, withChanges: boolean): string =>
@@ -139,15 +139,15 @@ function hasItsParents(db: DatabaseSync, { name }: Shape): string {
   const byId = Map.groupBy(references, ({ id }) => id);
   const replaced = [...byId.values()].flatMap((columns) => {
     const shape = shapeOf(db, String(columns[0]?.["parent"]));
-    const others = shape.columns.filter((column) => !shape.key.includes(column)).map(quoted);
+    const others = shape.columns.filter((column) => !shape.key.includes(column)).map(quoteName);
     if (others.length === 0) return [];
     const isParent = columns.map(({ from, to }, index) => {
-      const key = quoted(String(to ?? shape.key[index]));
-      return `old.${key} is p.${quoted(String(from))} and new.${key} is old.${key}`;
+      const key = quoteName(String(to ?? shape.key[index]));
+      return `old.${key} is p.${quoteName(String(from))} and new.${key} is old.${key}`;
     });
     const different = others.map((column) => `(new.${column} is not old.${column})`).join(" + ");
     const known = others.map((column) => `(coalesce(new.${column}, old.${column}) is not null)`).join(" + ");
-    const table = quoted(shape.name);
+    const table = quoteName(shape.name);
     return [
       `not exists (select 1 from past.${table} old, main.${table} new where ${isParent.join(" and ")} and (${different}) * 2 > ${known})`,
     ];
@@ -157,7 +157,7 @@ function hasItsParents(db: DatabaseSync, { name }: Shape): string {
 
 /** A row without a key is another one if it has its number, and not a single value in common. */
 function isMissing(shape: Shape): string {
-  const same = shape.columns.map((column) => `m.${quoted(column)} is p.${quoted(column)}`).join(" or ");
+  const same = shape.columns.map((column) => `m.${quoteName(column)} is p.${quoteName(column)}`).join(" or ");
   const isSame = shape.isNumbered ? `${sameKey(shape)} and (${same})` : sameKey(shape);
-  return `not exists (select 1 from main.${quoted(shape.name)} m where ${isSame})`;
+  return `not exists (select 1 from main.${quoteName(shape.name)} m where ${isSame})`;
 }

@@ -1,5 +1,5 @@
 /** Creates a token for spaces or for an operator. It is shown once; the configuration contains only its hash. */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../../shared/hash.ts";
 import type { OperatorRole } from "../../../shared/config/settings/operator-settings.ts";
 import type { Right } from "../../../shared/config/settings/token-settings.ts";
 import type { Random } from "../../../shared/random.ts";
@@ -17,7 +17,7 @@ const BYTES = 32;
 
 export function makeSpaceToken(random: Random): SpaceToken {
   const text = `${MARK}${random.bytes(BYTES).toString("base64url")}`;
-  return { text, sha256: createHash("sha256").update(text).digest("hex") };
+  return { text, sha256: sha256(text) };
 }
 
 export interface TokenEntry {

@@ -4,7 +4,7 @@
  * The key of a run is the id of its job, so that a repeated request gets its first answer. That answer is kept until the
  * pool knows what became of the run, and goes in the same commit. So a failed run begins anew.
  */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../../shared/hash.ts";
 import type { ScheduledRequest } from "../../../shared/config/settings/config.ts";
 import { SCHEDULE_HEADER } from "../../../shared/wire/headers.ts";
 import type { Query } from "../../app/app-worker.ts";
@@ -33,7 +33,7 @@ const jobOf = ({ post, ...schedule }: ScheduledRequest, options: ScheduledReques
   concurrency: 1,
   timeout: TIMEOUT,
   run: async (job: RunningJob) => {
-    const key = `schedule ${createHash("sha256").update(job.id).digest("hex")}`;
+    const key = `schedule ${sha256(job.id)}`;
     const answer = await options.send({ path: post, headers: headersOf(job, options) }, key);
     const failure = answer === null || isBrokenOff(answer) ? await failureWithout(answer, key, job) : failureOf(answer);
     if (failure === null) return await job.complete(["delete from program_answers where key = ?", key]);

@@ -2,7 +2,7 @@
  * The application's schema in the state, `hs_schema`: the entries that have run, in order, with the hash of each text.
  * The application's schema must begin with exactly these.
  */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../../shared/hash.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { FIRST_WRITE_VERSION } from "../../../shared/formats/journal/record-versions.ts";
 import type { Operation } from "../../../shared/formats/journal/record.ts";
@@ -42,7 +42,7 @@ export function missingEntries(
   const missing = entriesFor(entries.slice(known.length), writeVersion);
   return missing.flatMap(({ id, sql }, index): Operation[] => [
     { type: "sql", sql, parameters: [] },
-    { type: "sql", sql: RECORD_ENTRY, parameters: [BigInt(known.length + index + 1), id, hashOf(sql)] },
+    { type: "sql", sql: RECORD_ENTRY, parameters: [BigInt(known.length + index + 1), id, sha256(sql)] },
   ]);
 }
 
@@ -78,7 +78,7 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
   if (entries[position] !== found) {
     throw refused(id, `it ran as number ${position + 1}; new entries go to the end, old ones keep their order`);
   }
-  if (hashOf(found.sql) !== hash) {
+  if (sha256(found.sql) !== hash) {
     throw refused(id, "its text was changed after it ran; restore it and put the change into a new entry");
   }
 }
@@ -97,8 +97,6 @@ function solutionOf(id: string, position: number, count: number): string {
       : "restore the entry if it was removed or renamed";
   return `${likely}, or, if the pool belongs to another application, ${own}`;
 }
-
-const hashOf = (sql: string): string => createHash("sha256").update(sql, "utf8").digest("hex");
 
 const refused = (id: string, reason: string): HotspareError => new HotspareError("HS_SCHEMA_REFUSED", { id, reason });
 

@@ -2,7 +2,7 @@
  * Caches what a store knows of its schema: the fingerprint in every change set, the triggers that must not fire while
  * one is applied, and the keys that sessions record wrongly. Each is read once and kept until `forget`.
  */
-import { createHash } from "node:crypto";
+import { sha256 } from "../../../shared/hash.ts";
 import type { Sha256 } from "../../../shared/ids.ts";
 import type { SqliteConnection } from "../sqlite/connection.ts";
 import { derivedTablesOf, workOfTriggers, type TriggerWork } from "./derived-tables.ts";
@@ -100,7 +100,7 @@ export class SchemaView {
 function fingerprintOf(connection: SqliteConnection): Sha256 {
   const rows = connection.prepareInternal(DEFINITIONS).all();
   const text = JSON.stringify(rows.map((row) => [row["type"], row["name"], row["tbl_name"], row["sql"]]));
-  return createHash("sha256").update(text, "utf8").digest("hex") as Sha256;
+  return sha256(text);
 }
 
 const triggersOf = (connection: SqliteConnection, works: ReadonlyMap<string, TriggerWork>): readonly Trigger[] =>

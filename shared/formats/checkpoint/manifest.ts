@@ -3,10 +3,7 @@
  * lists its fields.
  */
 import { Type, type Static } from "typebox";
-
-const Hex128 = Type.String({ pattern: "^[0-9a-f]{32}$" });
-const Hex256 = Type.String({ pattern: "^[0-9a-f]{64}$" });
-const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
+import { Count, Hex128, Hex256 } from "../journal/stored-fields.ts";
 
 export const CHECKPOINT_FORMAT = 1;
 

@@ -2,14 +2,9 @@
 import { Type, type Static, type TSchema } from "typebox";
 import { SchemaCheck } from "../../schema-check.ts";
 import type { FencePayload, FormatPayload, ReleasePayload } from "./record.ts";
+import { Count, Hex128, Hex256, Id, orNull } from "./stored-fields.ts";
 
 const MAX_PAYLOAD_BYTES = 1024 * 1024;
-
-const Hex128 = Type.String({ pattern: "^[0-9a-f]{32}$" });
-const Hex256 = Type.String({ pattern: "^[0-9a-f]{64}$" });
-const Node = Type.String({ minLength: 1, maxLength: 63 });
-const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-const orNull = <T extends TSchema>(schema: T) => Type.Union([schema, Type.Null()]);
 
 const fence = new SchemaCheck(
   Type.Object({
@@ -21,13 +16,13 @@ const fence = new SchemaCheck(
       Type.Literal("order"),
       Type.Literal("switchover"),
     ]),
-    orderedBy: orNull(Node),
+    orderedBy: orNull(Id),
     cause: Type.String(),
     votes: Type.Array(
       Type.Object({
-        by: Node,
+        by: Id,
         verdict: Type.String(),
-        standsFor: Type.Optional(Node),
+        standsFor: Type.Optional(Id),
         seenAtMs: Type.Optional(Type.Number()),
       }),
     ),
@@ -36,7 +31,7 @@ const fence = new SchemaCheck(
     givesUpFrom: Type.Optional(Count),
   }),
 );
-const release = new SchemaCheck(Type.Object({ successor: orNull(Node), cause: Type.String() }));
+const release = new SchemaCheck(Type.Object({ successor: orNull(Id), cause: Type.String() }));
 const format = new SchemaCheck(Type.Object({ writeVersion: Type.Integer({ minimum: 1 }) }));
 
 interface Checked<T extends TSchema> {

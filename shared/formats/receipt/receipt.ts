@@ -3,7 +3,8 @@
  * the last facts from a deposed primary. They are for people: no decision depends on them, and a missing or damaged one
  * stops nothing. `docs/formats.md` lists the fields.
  */
-import { Type, type Static, type TSchema } from "typebox";
+import { Type, type Static } from "typebox";
+import { Count, Hex128, Id, Millis, orNull } from "../journal/stored-fields.ts";
 
 export const RECEIPT_FORMAT = 1;
 /** Largest receipt; readers ignore larger ones. */
@@ -12,13 +13,7 @@ export const MAX_RECEIPT_BYTES = 64 * 1024;
 export const MAX_VOIDS = 32;
 export const MAX_REASON = 1024;
 
-const Hex128 = Type.String({ pattern: "^[0-9a-f]{32}$" });
-const Node = Type.String({ minLength: 1, maxLength: 63 });
-const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-const Millis = Type.Number({ minimum: 0 });
-const orNull = <T extends TSchema>(schema: T) => Type.Union([schema, Type.Null()]);
-
-const Fence = Type.Object({ slot: Count, id: Hex128, epoch: Count, owner: Node, bootId: Hex128 });
+const Fence = Type.Object({ slot: Count, id: Hex128, epoch: Count, owner: Id, bootId: Hex128 });
 
 export const Receipt = Type.Object({
   format: Type.Integer({ minimum: 1 }),

@@ -19,14 +19,10 @@ import {
   PoolChange,
   PoolDecisions,
 } from "./pool-decisions.ts";
-
-const Id = Type.String({ minLength: 1, maxLength: 63 });
-const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER });
-const Text = Type.String({ maxLength: 256 });
-const WallMs = Type.Number({ minimum: 0 });
+import { Count, Id, Millis, Text } from "../journal/stored-fields.ts";
 
 /** The author of the decision, the time by its wall clock, and the reason. */
-const Decided = { by: Text, atMs: WallMs, reason: Text };
+const Decided = { by: Text, atMs: Millis, reason: Text };
 
 const OfflineNode = Type.Object({
   node: Id,
@@ -38,7 +34,7 @@ const OfflineNode = Type.Object({
 const Maintenance = Type.Object({
   ...Decided,
   /** End of the maintenance; `null`: until an operator ends it. */
-  untilMs: Type.Union([WallMs, Type.Null()]),
+  untilMs: Type.Union([Millis, Type.Null()]),
 });
 
 /** Largest number of nodes that are offline, added or removed; far more than a cluster has. */
@@ -63,7 +59,7 @@ export const DecisionChange = Type.Union([
   Type.Object({ type: Type.Literal("online"), node: Id }),
   Type.Object({ type: Type.Literal("remove"), node: Id }),
   Type.Object({ type: Type.Literal("add"), node: NodeRegistration }),
-  Type.Object({ type: Type.Literal("maintenance-on"), untilMs: Type.Union([WallMs, Type.Null()]) }),
+  Type.Object({ type: Type.Literal("maintenance-on"), untilMs: Type.Union([Millis, Type.Null()]) }),
   Type.Object({ type: Type.Literal("maintenance-off") }),
   PoolChange,
 ]);

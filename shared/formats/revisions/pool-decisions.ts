@@ -6,9 +6,8 @@ import { Type, type Static } from "typebox";
 import { isRegisteredPool } from "../../config/registered-pool.ts";
 import { HotspareError, unreachable } from "../../errors.ts";
 import { PoolAddresses, PoolRegistration } from "../../config/pool-registration.ts";
+import { Id, Text } from "../journal/stored-fields.ts";
 
-const Id = Type.String({ minLength: 1, maxLength: 63 });
-const Text = Type.String({ maxLength: 256 });
 /** The author of the decision, the time by its wall clock, and the reason. */
 const Decided = { by: Text, atMs: Type.Number({ minimum: 0 }), reason: Text };
 

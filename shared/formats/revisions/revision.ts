@@ -8,6 +8,7 @@ import { HotspareError } from "../../errors.ts";
 import { rangeOf, type FormatRange } from "../journal/record-versions.ts";
 import { readVersionedJson } from "../../versioned-json.ts";
 import { DecisionChange, Decisions } from "./decisions.ts";
+import { Text } from "../journal/stored-fields.ts";
 
 /** The first version with decisions about pools, and the first one in which they give pools floating addresses. */
 export const POOL_FORMAT = 2;
@@ -18,8 +19,6 @@ export const ADDRESS_FORMAT = 3;
  */
 export const REVISION_FORMATS: FormatRange = { min: 1, max: ADDRESS_FORMAT };
 const MAX_BYTES = 1024 * 1024;
-
-const Text = Type.String({ maxLength: 256 });
 
 export const Revision = Type.Object({
   /** Random name of 128 bits. */
