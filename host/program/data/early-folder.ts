@@ -13,7 +13,6 @@ import {
   openSync,
   readSync,
   rmSync,
-  writeSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -25,6 +24,7 @@ import { ProgramFolder, type Database } from "./program-folder.ts";
 import { hasPartsOf } from "../tables/program-parts.ts";
 import { blockOf, filesOf, numbersAfter, versionOf } from "../tables/program-tables.ts";
 import { isLocked, isSame } from "./write-ahead-log.ts";
+import { writeAll } from "../../../shared/vault/directory/write-all.ts";
 
 type Files = ReadonlyMap<string, Row>;
 
@@ -199,7 +199,7 @@ function overwrite(file: string, copy: string | Buffer, { bytes, mode }: Row): s
     for (let at = 0; at < Number(bytes); at += PIECE_BYTES) {
       const piece = pieceAt(at);
       if (pieceOf(descriptor, at).equals(piece)) continue;
-      writeSync(descriptor, piece, 0, piece.length, at);
+      writeAll(descriptor, piece, at);
       isEqual = false;
     }
     return isEqual;

@@ -2,7 +2,7 @@
  * Gets the parts of large files that a copy of the program's data lacks. A part that this machine has anywhere, such as in
  * the folder that the program used before, is not read from the vault.
  */
-import { closeSync, constants, writeSync } from "node:fs";
+import { closeSync, constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -10,6 +10,7 @@ import { sha256 as hashOf } from "../../../shared/hash.ts";
 import type { Files } from "../../app/files.ts";
 import { PART_BYTES } from "../../app/files/split-stream.ts";
 import type { ProgramPart } from "../tables/program-parts.ts";
+import { writeAll } from "../../../shared/vault/directory/write-all.ts";
 
 export interface PartSource {
   readonly files: Pick<Files, "read">;
@@ -116,9 +117,7 @@ export class MissingParts {
     bytes ??= await buffer(this.#source.files.read(content));
     const descriptor = this.#target.open(path);
     try {
-      // A disk that is almost full takes a part of it, and then none.
-      for (let done = 0; done < bytes.length;)
-        done += writeSync(descriptor, bytes, done, bytes.length - done, at + done);
+      writeAll(descriptor, bytes, at);
     } finally {
       closeSync(descriptor);
     }

@@ -7,10 +7,10 @@
  * for writers, and leaves the index damaged. The next reader makes SQLite build the index from the log, with these
  * frames. If this host is killed before that, the frames count completely or not at all.
  */
-import { writeSync } from "node:fs";
 import { endianness } from "node:os";
 import type { DatabaseSync } from "node:sqlite";
 import type { LogPlace, WriteAheadLog } from "./write-ahead-log.ts";
+import { writeAll } from "../../../shared/vault/directory/write-all.ts";
 
 export interface NewPages {
   /** Size of the database afterwards, in pages. */
@@ -71,7 +71,7 @@ function append(log: WriteAheadLog, last: LogPlace, { pageCount, pages }: NewPag
     sum.add(page);
     sum.write(head, 16);
     const bytes = Buffer.concat([head, page]);
-    writeSync(log.descriptors.log, bytes, 0, bytes.length, LOG_HEADER_BYTES + frame * bytes.length);
+    writeAll(log.descriptors.log, bytes, LOG_HEADER_BYTES + frame * bytes.length);
     frame += 1;
   };
   for (const one of pages) {
@@ -80,7 +80,7 @@ function append(log: WriteAheadLog, last: LogPlace, { pageCount, pages }: NewPag
   }
   if (waiting === null) return null;
   write(waiting, pageCount);
-  writeSync(log.descriptors.index, Buffer.alloc(INDEX_HEADER_BYTES), 0, INDEX_HEADER_BYTES, INDEX_HEADER_BYTES);
+  writeAll(log.descriptors.index, Buffer.alloc(INDEX_HEADER_BYTES), INDEX_HEADER_BYTES);
   return { ...last, frame, pageCount };
 }
 

@@ -21,7 +21,6 @@ import {
   chmodSync,
   fchmodSync,
   writeFileSync,
-  writeSync,
   statSync,
 } from "node:fs";
 import { cp } from "node:fs/promises";
@@ -33,6 +32,7 @@ import { filesOf, versionOf } from "../tables/program-tables.ts";
 import { differentFiles } from "./different-files.ts";
 import { MissingParts, type PartSource } from "./missing-parts.ts";
 import { filesBelow } from "./folder-files.ts";
+import { writeAll } from "../../../shared/vault/directory/write-all.ts";
 
 /** Names the folder of the program for which the pool has data. */
 export const HOLDS = "holds";
@@ -124,7 +124,7 @@ export class PublishedFolder {
       const descriptor = open.get(name) ?? openIn(this.#path, name);
       open.set(name, descriptor);
       const at = (Number(number) - 1) * Number(row["block_bytes"]);
-      writeSync(descriptor, zstdDecompressSync(data as Uint8Array), 0, undefined, at);
+      writeAll(descriptor, zstdDecompressSync(data as Uint8Array), at);
     }
     for (const [path, { bytes, version: changed, mode, link }] of files) {
       if (Number(changed) <= this.#version) continue;

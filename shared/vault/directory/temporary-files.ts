@@ -10,8 +10,8 @@ import { constants } from "node:fs";
 import type { Clock } from "../../clock.ts";
 import type { Random } from "../../random.ts";
 import type { DirectoryIo } from "./directory-io.ts";
-import { assert } from "../../errors.ts";
 import { systemCode } from "../vault-errors.ts";
+import { writeAll } from "./write-all.ts";
 
 /** A durable file under a temporary name. */
 export interface TemporaryFile {
@@ -56,7 +56,7 @@ export class TemporaryFiles {
   write(bytes: Uint8Array): TemporaryFile {
     this.#roomBytes = nextRoom(this.#roomBytes, bytes.length);
     return this.#fill(this.#take(), (fd, roomBytes) => {
-      this.#writeAll(fd, bytes, 0);
+      writeAll(fd, bytes, 0, this.#options.io);
       if (roomBytes > bytes.length) this.#options.io.ftruncateSync(fd, bytes.length);
       this.#options.io.fdatasyncSync(fd);
     });
@@ -74,7 +74,7 @@ export class TemporaryFiles {
 
   /** Writes `bytes` to a temporary file and renames it to `path`, without a sync. @throws as `write`. */
   replace(path: string, bytes: Uint8Array): void {
-    const temporary = this.#fill(this.#create(), (fd) => this.#writeAll(fd, bytes, 0));
+    const temporary = this.#fill(this.#create(), (fd) => writeAll(fd, bytes, 0, this.#options.io));
     try {
       this.#options.io.renameSync(temporary.path, path);
     } catch (error) {
@@ -122,7 +122,7 @@ export class TemporaryFiles {
   #prepareOne(): void {
     const file = this.#create();
     try {
-      this.#writeAll(file.fd, new Uint8Array(this.#roomBytes), 0);
+      writeAll(file.fd, new Uint8Array(this.#roomBytes), 0, this.#options.io);
     } catch (error) {
       this.#discard(file);
       throw error;
@@ -164,7 +164,7 @@ export class TemporaryFiles {
   async #copyAll(pieces: Iterable<Uint8Array>, to: number, pause: () => Promise<void>): Promise<void> {
     let offset = 0;
     for (const piece of pieces) {
-      this.#writeAll(to, piece, offset);
+      writeAll(to, piece, offset, this.#options.io);
       this.#options.io.fdatasyncSync(to);
       offset += piece.length;
       await pause();
@@ -172,17 +172,9 @@ export class TemporaryFiles {
     this.#options.io.fdatasyncSync(to);
   }
 
-  #writeAll(fd: number, bytes: Uint8Array, at: number): void {
-    for (let done = 0; done < bytes.length;) {
-      const count = this.#options.io.writeSync(fd, bytes, done, bytes.length - done, at + done);
-      assert(count > 0, "a write of the vault makes progress");
-      done += count;
-    }
-  }
-
   /** Returns the share's present time, from the time stamp of a new file, because clocks of two machines are not comparable. */
   #shareNowMs(): number {
-    const { path } = this.#fill(this.#create(), (fd) => this.#writeAll(fd, new Uint8Array(1), 0));
+    const { path } = this.#fill(this.#create(), (fd) => writeAll(fd, new Uint8Array(1), 0, this.#options.io));
     try {
       return this.#options.io.lstatSync(path).mtimeMs;
     } finally {

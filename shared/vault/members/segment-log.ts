@@ -13,6 +13,7 @@ import { unsuitable } from "../data-failure.ts";
 import type { DirectoryIo, FileFacts } from "../directory/directory-io.ts";
 import { systemCode } from "../vault-errors.ts";
 import { makeFolder, syncFolder } from "./durable-folder.ts";
+import { writeAll } from "../directory/write-all.ts";
 
 /** Where the body of an entry is. */
 export interface Place {
@@ -109,7 +110,7 @@ export class SegmentLog {
     const fields = { sequence: this.#sequence + 1, synced: this.#synced, headLength: text.length };
     const header = encodeHeader({ ...fields, bodyLength: body.length, bodyCrc }, text);
     try {
-      this.#writeAll(Buffer.concat([header, text, body]), at);
+      writeAll(this.#fd, Buffer.concat([header, text, body]), at, this.#options.io);
     } catch (error) {
       // If the torn entry stays, only a start can tell what the log contains.
       this.#isBroken = true;
@@ -287,14 +288,6 @@ export class SegmentLog {
       done += count;
     }
     return bytes;
-  }
-
-  #writeAll(bytes: Buffer, at: number): void {
-    for (let done = 0; done < bytes.length;) {
-      const count = this.#options.io.writeSync(this.#fd, bytes, done, bytes.length - done, at + done);
-      assert(count > 0, "a write of a member makes progress");
-      done += count;
-    }
   }
 
   #path(number: number): string {

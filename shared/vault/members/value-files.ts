@@ -8,6 +8,7 @@ import { crc32 } from "node:zlib";
 import type { DirectoryIo } from "../directory/directory-io.ts";
 import { systemCode } from "../vault-errors.ts";
 import { makeFolder, syncFolder } from "./durable-folder.ts";
+import { writeAll } from "../directory/write-all.ts";
 
 /** All parts but the last one have this size. */
 export const PART_BYTES = 1024 * 1024;
@@ -49,8 +50,7 @@ export class ValueFiles {
     part.writeUInt32BE(crc32(bytes));
     part.set(bytes, CRC_BYTES);
     this.#with(unfinished, O_WRONLY | O_CREAT, (fd) => {
-      for (let done = 0; done < part.length;)
-        done += this.#io.writeSync(fd, part, done, part.length - done, offset + done);
+      writeAll(fd, part, offset, this.#io);
       if (isLast) this.#io.fdatasyncSync(fd);
     });
     if (!isLast) return true;
