@@ -20,6 +20,7 @@ import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { JoinBundleFiles } from "./join-bundle.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { Address } from "../../shared/net/address.ts";
+import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 
 /** Messages that only the main thread can answer. */
 export const MAIN_THREAD_MESSAGES = [
@@ -118,16 +119,5 @@ export type ToThread =
   | ThreadResponse;
 
 /** Result of the host's write probe of the vault. */
-export interface VaultProbe {
-  /** Whether the last write succeeded and none is late. */
-  readonly ok: boolean;
-  /** Time since the last successful write. */
-  readonly ageMs: number;
-  readonly latencyMs: number;
-  /** Why the newest one was not good; `null`: it was. */
-  readonly reason?: string | null;
-  /** Whether the vault refuses writes, and can be read. */
-  readonly readable?: boolean;
-  /** Whether no write has ended yet. */
-  readonly untried?: boolean;
-}
+export type VaultProbe = Pick<ProbeReport, "ok" | "ageMs" | "latencyMs"> &
+  Partial<Pick<ProbeReport, "reason" | "readable" | "untried">>;

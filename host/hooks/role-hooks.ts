@@ -109,7 +109,6 @@ export class RoleHooks {
   }
 
   // --- Changes of role
-  // ------------------------------------------------------------------------------------------------
 
   #onRole(cause = ""): void {
     const { state } = this.#options.pool;
@@ -160,7 +159,6 @@ export class RoleHooks {
   }
 
   // --- Calls
-  // ----------------------------------------------------------------------------------------------------------
 
   #of(moment: HookMoment): readonly HookConfig[] {
     return this.#options.rests() ? [] : this.#hooks.filter(({ on }) => on.includes(moment));

@@ -19,6 +19,7 @@ export interface RetentionJobOptions {
   /** Local folder for this job only. */
   readonly temporary: string;
   readonly hosts: () => readonly NodeId[];
+  /** Number of checkpoints to keep. */
   readonly keep: () => number;
   readonly cleanDelayMs: () => number;
   readonly attest: Attest;

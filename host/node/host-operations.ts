@@ -78,7 +78,6 @@ export class Operations implements OperationHandlers {
   }
 
   // --- Messages
-  // -----------------------------------------------------------------------------------------------------------
 
   readonly decide: OperationHandlers["decide"] = (request) => this.#decisionLog.decide(request);
 

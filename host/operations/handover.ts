@@ -166,7 +166,6 @@ export class Handover {
   }
 
   // --- Candidates
-  // -----------------------------------------------------------------------------------------------------
 
   async #rank(): Promise<readonly Candidate[]> {
     const { successors, pool } = this.#options;
@@ -199,7 +198,6 @@ export class Handover {
   }
 
   // --- Handing over
-  // ---------------------------------------------------------------------------------------------------
 
   async #handOver(candidates: readonly Candidate[], handover: HandoverOrder): Promise<Handed> {
     const { pool, clock, log, hooks, unrepeatableEnd } = this.#options;

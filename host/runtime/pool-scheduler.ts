@@ -176,7 +176,6 @@ export class PoolScheduler {
   }
 
   // --- Choosing pools
-  // -----------------------------------------------------------------------------------------------------
 
   #reconcile(): void {
     if (!this.#hasBegun || this.#isEnding) return;
@@ -226,7 +225,6 @@ export class PoolScheduler {
   }
 
   // --- Choosing executors
-  // -------------------------------------------------------------------------------------------------
 
   get #executors(): readonly PoolExecutor[] {
     return [this.#options.main, ...this.#threads.keys()];
@@ -273,7 +271,6 @@ export class PoolScheduler {
   }
 
   // --- Helpers
-  // ------------------------------------------------------------------------------------------------------------
 
   #lifecycleOf(pool: PoolId): PoolLifecycle {
     const known = this.#lifecycles.get(pool);

@@ -208,7 +208,6 @@ export class ThreadExecutor implements PoolExecutor {
   }
 
   // --- Messages
-  // -----------------------------------------------------------------------------------------------------------
 
   #onMessage(message: FromExecutor): void {
     this.#hasBegun = true;
@@ -257,7 +256,6 @@ export class ThreadExecutor implements PoolExecutor {
   }
 
   // --- End
-  // ----------------------------------------------------------------------------------------------------------------
 
   #onError(error: unknown): void {
     if (isHotspareError(error)) this.#end ??= error;

@@ -132,7 +132,7 @@ async function copyAll(
   context: CommandContext,
 ): Promise<void> {
   const spinner = new Spinner(context, "copying");
-  const progress = (text: string, done: number, total: number): void => spinner.progress(text, done, total);
+  const { progress } = spinner;
   try {
     await withVault(config, { clock: context.clock }, async (to) => {
       for (const { pool, line } of spans) {

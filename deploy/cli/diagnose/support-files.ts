@@ -45,7 +45,6 @@ export async function supportFiles(parts: SupportParts, context: CommandContext)
 }
 
 // --- Output of other commands
-// -----------------------------------------------------------------------------------------
 
 function commandFiles(config: Config, context: CommandContext): readonly SupportFile[] {
   const history = config.pools.map(({ id }) => [`history-${id}.json`, "history", "--json", "--pool", id] as const);

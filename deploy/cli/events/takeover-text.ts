@@ -73,7 +73,6 @@ function voidTexts({ receipt, deposedEnd, deposed }: PastTakeover): readonly str
 }
 
 // --- Steps in the order of time
-// ---------------------------------------------------------------------------------------
 
 function momentsOf(takeover: PastTakeover): readonly Moment[] {
   const votes = takeover.votes.toSorted((one, other) => (one.seenAtMs ?? Infinity) - (other.seenAtMs ?? Infinity) || 0);

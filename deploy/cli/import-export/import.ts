@@ -103,7 +103,7 @@ async function importInto(
   const unlock = lockDataFolder(host.data);
   const folder = join(host.data, "import");
   const spinner = new Spinner(context, `reading ${source.file}`);
-  const progress = (text: string, done: number, total: number): void => spinner.progress(text, done, total);
+  const { progress } = spinner;
   const { clock, random } = context;
   try {
     rmSync(folder, { recursive: true, force: true });
@@ -152,7 +152,6 @@ async function firstSchema(place: Place, { clock }: CommandContext): Promise<rea
 const appName = (app: string): string => (/^\.{0,2}\//.test(app) ? resolve(app) : app);
 
 // --- Output
-// -----------------------------------------------------------------------------------------------------------
 
 /** Needs no configuration: there may be no cluster yet. */
 function printSchema(file: string, { json, pool, without }: ImportOptions, { print }: CommandContext): void {

@@ -91,7 +91,7 @@ async function fetchState(
   { vault, pool, folder, spinner }: Reading,
   { clock }: CommandContext,
 ): Promise<Followed> {
-  const progress = (text: string, done: number, total: number): void => spinner.progress(text, done, total);
+  const { progress } = spinner;
   if (checkpoint === undefined) return followHistory({ vault, pool, folder, goal, clock, progress });
   const file = `${folder}/image.db`;
   const { id, head } = await fetchNamed({ vault, pool, file, atLeast: null, atMostLsn: null, progress }, checkpoint);

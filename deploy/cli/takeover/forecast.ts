@@ -143,7 +143,6 @@ export function programForecast(
 }
 
 // --- Candidates
-// -------------------------------------------------------------------------------------------------------
 
 function rank(pool: PoolId, scenario: Course): readonly SuccessorForecast[] {
   const { snapshot, killed } = scenario;
@@ -244,7 +243,6 @@ function unfitText(pool: PoolId, { host, report, reason }: HostReply, { config, 
 }
 
 // --- Agreement
-// --------------------------------------------------------------------------------------------------------
 
 function agree(standbyLeft: boolean, { config, snapshot, killed, livingProxies }: FailureScenario): Agreement {
   const lives = (id: string): boolean => livingProxies.has(id) && !killed.has(id);

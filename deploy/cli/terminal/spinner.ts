@@ -26,10 +26,10 @@ export class Spinner {
   }
 
   /** Shows `done` of `total` for `text`. */
-  progress(text: string, done: number, total: number): void {
+  readonly progress = (text: string, done: number, total: number): void => {
     this.#name(text);
     this.#done = total === 0 ? 1 : Math.min(1, done / total);
-  }
+  };
 
   /** Shows another step, without an amount. */
   setText(text: string): void {

@@ -31,22 +31,12 @@ export interface TransferRequest {
 }
 
 /** The result, for programs. */
-export interface TransferReport {
+export interface TransferReport extends Omit<TransferredPool, "head" | "from"> {
   readonly from: string;
-  readonly pool: PoolId;
-  readonly cluster: string | null;
   readonly slot: number;
   readonly lsn: number;
   readonly epoch: number;
   readonly owner: string;
-  readonly records: number;
-  readonly checkpoints: number;
-  /** Number of file contents. */
-  readonly contents: number;
-  readonly receipts: number;
-  readonly bytes: number;
-  readonly written: number;
-  readonly leftBehind: readonly string[];
 }
 
 /**
@@ -62,7 +52,7 @@ export async function runTransfer(
   const stopping = new AbortController();
   const signals = onStopSignals(clock, { stop: () => stopping.abort(interrupted(pool)), abort: killSelf });
   const spinner = new Spinner(context, `reading the pool in ${from}`);
-  const progress = (text: string, done: number, total: number): void => spinner.progress(text, done, total);
+  const { progress } = spinner;
   const { signal } = stopping;
   const whence = { from: resolve(from), fromPool };
   try {

@@ -100,7 +100,6 @@ const servedBy = ({ pools }: NodeVersions): readonly string[] =>
   pools.filter(({ serving }) => serving).map(({ pool }) => pool);
 
 // --- Obstacles
-// --------------------------------------------------------------------------------------------------------
 
 interface Next {
   readonly own: OwnVersions;

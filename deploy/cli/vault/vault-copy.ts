@@ -36,7 +36,7 @@ async function run(config: Config, { from, json, ...options }: CopyOptions, cont
   const stopping = new AbortController();
   const signals = onStopSignals(clock, { stop: () => stopping.abort(INTERRUPTED), abort: killSelf });
   const spinner = new Spinner(context, "reading the vault");
-  const progress = (text: string, done: number, total: number): void => spinner.progress(text, done, total);
+  const { progress } = spinner;
   const vaults = [loadConfig(from, env), config] as const;
   const boundMs = successorTimeoutMs(vaults[0]);
   const how = {

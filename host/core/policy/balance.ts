@@ -94,7 +94,6 @@ const causeOf = ({ from, to }: BalancingMove, loads: LoadByHost): string =>
   `balance: ${from} serves ${loads.get(from) ?? 0} pools, ${to} ${loads.get(to) ?? 0}`;
 
 // --- Observing
-// --------------------------------------------------------------------------------------------------------
 
 function recordPools(before: BalanceState, served: readonly ServedPool[], nowMs: number): EligibleByPool {
   const eligibleSince = (pool: PoolId): EligibleSince => before.pools.get(pool) ?? NONE_ELIGIBLE;
@@ -121,7 +120,6 @@ function countBefore(self: NodeId, loads: LoadByHost): number {
 }
 
 // --- Choosing
-// ---------------------------------------------------------------------------------------------------------
 
 interface Moment {
   readonly self: NodeId;

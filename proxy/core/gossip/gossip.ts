@@ -89,7 +89,6 @@ function receive(state: GossipState, event: GossipEvent, nowMs: number, rules: G
 }
 
 // --- Sending
-// ----------------------------------------------------------------------------------------------------------
 
 /** Sends a new version at once if another proxy may have to act on it, otherwise with the next round. */
 function observe(state: GossipState, content: ObservationContent, nowMs: number, rules: GossipRules): GossipState {
@@ -113,7 +112,6 @@ const matters = (before: ObservationContent, after: ObservationContent): boolean
   !areEqual(before.pools, after.pools);
 
 // --- Receiving
-// --------------------------------------------------------------------------------------------------------
 
 interface ReceivedGossip {
   readonly from: NodeId;
@@ -208,7 +206,6 @@ function waitsFor(state: GossipState, peer: NodeId, nowMs: number, rules: Gossip
 }
 
 // --- Failure detection
-// ------------------------------------------------------------------------------------------------
 
 function beatFrom(state: GossipState, id: NodeId, nowMs: number): GossipState {
   const peer = state.peers.get(id);

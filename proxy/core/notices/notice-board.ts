@@ -167,7 +167,6 @@ export function reportOf({ matters, told, lines }: NoticeBoard, nowMs: number): 
 }
 
 // --- What was told
-// ----------------------------------------------------------------------------------------------------
 
 const keyOf = (to: string, about: string): string => `${to} ${about}`;
 
@@ -224,7 +223,6 @@ function entriesFor(
 const lastingOf = (matters: Matters): Matters => new Map([...matters].filter(([, { due }]) => due.size > 0));
 
 // --- Who tells it
-// -----------------------------------------------------------------------------------------------------
 
 interface Telling {
   readonly entries: readonly NoticeEntry[];
