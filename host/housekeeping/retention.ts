@@ -10,13 +10,13 @@ import type { CheckpointId } from "../../shared/formats/checkpoint/manifest-code
 import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
-import type { NodeId, PoolId, RecordId, Sha256 } from "../../shared/ids.ts";
+import type { NodeId, PoolId, RecordId } from "../../shared/ids.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
 import { slot } from "../../shared/position.ts";
 import { checkpointsFolder } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { AttestResult } from "../checkpoint/attest-process.ts";
-import { attest, findDivergentSlot, type StateHashClaim } from "../core/policy/attestation.ts";
+import { attest, claimsIn, findDivergentSlot, type StateHashClaim } from "../core/policy/attestation.ts";
 import { planRetention, type CheckpointFact, type RetentionPlan } from "../core/policy/retention-plan.ts";
 import { FenceChain } from "../vault/fence-chain.ts";
 import type { StatusFileReader } from "../vault/host-status-files.ts";
@@ -135,10 +135,7 @@ export class Retention {
     const claims: StateHashClaim[] = [];
     for (const host of hosts()) {
       const own = (await readStatusFile(host, [pool]))?.status.pools[0];
-      const claim = (how: StateHashClaim["how"]) => (entry: { slot: number; hash: string }) =>
-        claims.push({ host, slot: slot(entry.slot), hash: entry.hash as Sha256, how });
-      own?.stateHashes.forEach(claim("hashed"));
-      own?.restored.forEach(claim("restored"));
+      claims.push(...claimsIn(host, own));
     }
     return claims;
   }

@@ -2,13 +2,13 @@
 import { readHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import type { CheckpointId } from "../../../shared/formats/checkpoint/manifest-codec.ts";
 import { readManifest } from "../../../shared/formats/checkpoint/read-manifest.ts";
-import type { NodeId, PoolId, Sha256 } from "../../../shared/ids.ts";
+import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { PEEK_BYTES, peekKind } from "../../../shared/formats/journal/record-codec.ts";
 import type { JournalRecord } from "../../../shared/formats/journal/record.ts";
 import { slot, type Slot } from "../../../shared/position.ts";
 import { recordName } from "../../../shared/vault/layout.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
-import { attest, type StateHashClaim } from "../../../host/core/policy/attestation.ts";
+import { attest, claimsIn, type StateHashClaim } from "../../../host/core/policy/attestation.ts";
 import { listReceipts, type ListedReceipt } from "./list-receipts.ts";
 import { listPoolFiles } from "./pool-files.ts";
 
@@ -117,10 +117,7 @@ async function claimsOf({ vault, pool, hosts }: ListOptions): Promise<readonly S
   const claims: StateHashClaim[] = [];
   for (const host of hosts) {
     const own = (await readHostStatusFile(vault, host))?.pools.find((entry) => entry.pool === pool);
-    const claim = (how: StateHashClaim["how"]) => (listed: { readonly slot: number; readonly hash: string }) =>
-      claims.push({ host, slot: slot(listed.slot), hash: listed.hash as Sha256, how });
-    own?.stateHashes.forEach(claim("hashed"));
-    own?.restored.forEach(claim("restored"));
+    claims.push(...claimsIn(host, own));
   }
   return claims;
 }

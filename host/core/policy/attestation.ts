@@ -15,6 +15,18 @@ export interface StateHashClaim {
   readonly how: "hashed" | "restored";
 }
 
+type ListedHashes = readonly { readonly slot: number; readonly hash: string }[];
+
+/** Returns the claims that the status file of a host has for one pool. */
+export function claimsIn(
+  host: NodeId,
+  own: Readonly<Record<"stateHashes" | "restored", ListedHashes>> | undefined,
+): readonly StateHashClaim[] {
+  const claims = (how: StateHashClaim["how"], listed: ListedHashes = []): readonly StateHashClaim[] =>
+    listed.map((one) => ({ host, slot: one.slot as Slot, hash: one.hash as Sha256, how }));
+  return [...claims("hashed", own?.stateHashes), ...claims("restored", own?.restored)];
+}
+
 export type Attestation =
   | { readonly type: "attested"; readonly by: NodeId }
   | { readonly type: "unattested" }
