@@ -12,7 +12,6 @@ import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { NodeId, PoolId, RecordId } from "../../shared/ids.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
-import { slot } from "../../shared/position.ts";
 import { checkpointsFolder } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { AttestResult } from "../checkpoint/attest-process.ts";

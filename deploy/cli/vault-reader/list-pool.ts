@@ -5,7 +5,7 @@ import { readManifest } from "../../../shared/formats/checkpoint/read-manifest.t
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { PEEK_BYTES, peekKind } from "../../../shared/formats/journal/record-codec.ts";
 import type { JournalRecord } from "../../../shared/formats/journal/record.ts";
-import { slot, type Slot } from "../../../shared/position.ts";
+import type { Slot } from "../../../shared/position.ts";
 import { recordName } from "../../../shared/vault/layout.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { attest, claimsIn, type StateHashClaim } from "../../../host/core/policy/attestation.ts";
