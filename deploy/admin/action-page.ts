@@ -21,6 +21,7 @@ export const frame = ({ title, content, again = null }: Frame): string =>
         ${again === null ? null : html`<meta http-equiv="refresh" content="${again}" />`}
         <title>${title}</title>
         <link rel="stylesheet" href="/style.css" />
+        <script src="/page.js" defer></script>
       </head>
       <body>
         ${shapes()}

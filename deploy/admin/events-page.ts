@@ -1,7 +1,7 @@
 /** The page with everything that has happened, from all sources, also before the last start of a proxy. Pure. */
 import { html, type Html } from "../../proxy/admin/page/html.ts";
+import { localTime, ZONE } from "../../proxy/admin/page/local-time.ts";
 import { markOf } from "../../proxy/admin/page/marks.ts";
-import { timeText } from "../../proxy/status/time-text.ts";
 import { EventDedup, unavailableLine, type ClusterEvent, type ReadEvents } from "../cli/events/cluster-event.ts";
 import { frame } from "./action-page.ts";
 
@@ -34,7 +34,7 @@ export function eventsPage({ found, find, troubles, path }: EventsPageParts): st
         <footer><a class="btn" href="/">Back</a> <button class="main">Search</button></footer>
       </form>
       ${found.silent.map((one) => html`<p class="soft">${unavailableLine(one)}</p>`)}
-      <p class="soft">${countText(matching.length)} Times are UTC.</p>
+      <p class="soft">${countText(matching.length)} ${ZONE}</p>
       <ol class="log">
         ${matching.slice(0, SHOWN).map(lineOf)}
       </ol>`,
@@ -46,6 +46,6 @@ const countText = (count: number): string =>
 
 const lineOf = ({ atMs, by, text, trouble }: ClusterEvent): Html =>
   html`<li>
-    <time>${timeText(atMs)}</time> ${markOf(trouble ? "warn" : "ok")}
+    ${localTime(atMs)} ${markOf(trouble ? "warn" : "ok")}
     <span>${text} <span class="soft">${by}</span></span>
   </li>`;

@@ -3,6 +3,7 @@ import { isSlow } from "../../host/app/jobs/job-counts.ts";
 import { bad, warn, type Finding } from "../../proxy/admin/page/finding.ts";
 import { html, type Html } from "../../proxy/admin/page/html.ts";
 import { livePage, say } from "../../proxy/admin/page/live-page.ts";
+import { localTime } from "../../proxy/admin/page/local-time.ts";
 import { markOf, type Mark } from "../../proxy/admin/page/marks.ts";
 import { table } from "../../proxy/admin/page/table.ts";
 import { spanText, timeText } from "../../proxy/status/time-text.ts";
@@ -186,12 +187,15 @@ const MINUTE_MS = 60_000;
 
 function timesText(one: NamedJobs): Html {
   const isLong = (one.runMs ?? 0) > MINUTE_MS && !isSlow(one);
+  const { nextRunMs } = one;
   const texts = [
     ...(isLong ? [`one runs for ${spanText(one.runMs ?? 0)}`] : []),
-    ...(one.nextRunMs === null ? [] : [`next run ${timeText(one.nextRunMs).slice(0, -3)} UTC`]),
+    ...(nextRunMs === null ? [] : [["next run ", minuteOf(nextRunMs)]]),
   ];
-  return html`<span class="soft">${texts.join(", ")}</span>`;
+  return html`<span class="soft">${texts.map((text, at) => [at === 0 ? "" : ", ", text])}</span>`;
 }
+
+const minuteOf = (atMs: number): Html => localTime(atMs, `${timeText(atMs).slice(0, -3)} UTC`);
 
 const MAX_NAME_LETTERS = 60;
 

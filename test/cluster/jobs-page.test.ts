@@ -222,11 +222,11 @@ describe.skipIf(why !== null).each([true, false])(
 
     test("pauses the jobs of a name, leads back to them, and lets them begin again", async () => {
       await rowOf("slow").getByRole("link", { name: "Pause…" }).click();
-      await page.getByRole("button", { name: "Pause slow" }).click();
+      await page.getByRole("button", { name: "Pause slow", exact: true }).click();
       await page.getByRole("heading", { name: "jobs of slow are paused." }).waitFor();
       await page.getByRole("link", { name: "Back" }).click();
       await rowOf("slow").getByRole("link", { name: "Resume…" }).click();
-      await page.getByRole("button", { name: "Resume slow" }).click();
+      await page.getByRole("button", { name: "Resume slow", exact: true }).click();
       await page.getByRole("heading", { name: "jobs of slow begin again." }).waitFor();
       expect((await row("slow"))?.paused).toBe(false);
     });

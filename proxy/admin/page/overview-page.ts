@@ -14,12 +14,13 @@ import { findings, isActive, type Around } from "./findings.ts";
 import { happenings, type Happening, type PastOperation } from "./happenings.ts";
 import { html, type Html } from "./html.ts";
 import { livePage, say, TONE_MARKS } from "./live-page.ts";
+import { localTime, ZONE } from "./local-time.ts";
 import { markOf, type Mark } from "./marks.ts";
 import { causeText } from "../../status/cause-text.ts";
 import { dayGraphs } from "./day-graphs.ts";
 import { issuedTexts } from "../../status/issued-certificates.ts";
 import { nodeRemarks } from "../../status/node-remarks.ts";
-import { spanText, timeText } from "../../status/time-text.ts";
+import { spanText } from "../../status/time-text.ts";
 import { TAKEOVERS } from "./takeover-page.ts";
 import { isKnownLag, type Sample } from "../../status/day-history.ts";
 import { picture } from "./picture.ts";
@@ -291,7 +292,7 @@ function happened({
       ${some.map(
         ({ atMs, mark, text, takeover }) =>
           html`<li>
-            <time datetime="${new Date(atMs).toISOString()}">${timeText(atMs)}</time> ${markOf(mark)}
+            ${localTime(atMs)} ${markOf(mark)}
             ${takeover === null ? html`<span>${text}</span>` : html`<a href="${TAKEOVERS}${takeover}">${text}</a>`}
           </li>`,
       )}
@@ -299,7 +300,7 @@ function happened({
   return html`<section aria-labelledby="h-events">
     <div class="head">
       <h2 id="h-events">What has happened</h2>
-      <span class="soft">As ${status.self} saw it since it started. <span class="zone">Times are UTC.</span></span>
+      <span class="soft">As ${status.self} saw it since it started. ${ZONE}</span>
     </div>
     ${list(all.slice(0, NEWEST))}
     ${

@@ -1,4 +1,7 @@
-/** Keeps the overview up to date without loading it again, so that what is open and chosen stays. */
+/**
+ * Gives each page the times of the viewer and buttons that copy. Keeps a live page up to date without loading it again, so
+ * that what is open and chosen stays.
+ */
 const PAUSE_MS = 1000;
 /** While all is well. Many people may keep the page open. */
 const CALM_PAUSE_MS = 2000;
@@ -38,8 +41,11 @@ function dressed(main) {
   for (const zone of main.querySelectorAll(".zone"))
     zone.textContent = `Times are those of ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`;
   for (const command of main.querySelectorAll(".cmd")) {
-    const label = `Copy ${command.textContent.trim()}`;
+    // Only a live page has several. Beside the button of an operation, its command would sound like a second one.
+    const label = main.matches("#now") ? `Copy ${command.textContent.trim()}` : null;
     const copy = Object.assign(document.createElement("button"), {
+      // In a form, any other type would start the operation.
+      type: "button",
       className: "copy",
       textContent: "Copy",
       ariaLabel: label,
@@ -158,10 +164,14 @@ async function tellWho() {
   document.querySelector("#who").replaceChildren(`signed in as ${by}, `, link);
 }
 
-// A hidden page follows slowly, so it may be old when somebody looks at it again.
-document.addEventListener("visibilitychange", () => void refresh().then(tellAge, () => undefined));
+function follow() {
+  // A hidden page follows slowly, so it may be old when somebody looks at it again.
+  document.addEventListener("visibilitychange", () => void refresh().then(tellAge, () => undefined));
+  offerAlarm();
+  new Worker(new URL("tick.js", TOP)).addEventListener("message", () => void tick());
+  void tellWho().catch(() => undefined);
+}
+
 document.addEventListener("click", ({ target }) => target.matches(".copy") && void copy(target));
 dressed(document.querySelector("main"));
-offerAlarm();
-new Worker(new URL("tick.js", TOP)).addEventListener("message", () => void tick());
-void tellWho().catch(() => undefined);
+if (document.querySelector("#now") !== null) follow();

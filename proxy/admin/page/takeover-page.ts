@@ -3,6 +3,7 @@ import type { LossPhases } from "../../core/change-events.ts";
 import type { LoggedEvent } from "../../status/event-log.ts";
 import { causeText } from "../../status/cause-text.ts";
 import { html, type Html } from "./html.ts";
+import { localTime } from "./local-time.ts";
 import { markOf, shapes } from "./marks.ts";
 import { spanText, timeText } from "../../status/time-text.ts";
 
@@ -28,6 +29,7 @@ export function takeoverPage(events: readonly LoggedEvent[], number: number): st
         <meta name="viewport" content="width=device-width" />
         <title>${title}</title>
         <link rel="stylesheet" href="/style.css" />
+        <script src="/page.js" defer></script>
       </head>
       <body>
         ${shapes()}
@@ -37,7 +39,7 @@ export function takeoverPage(events: readonly LoggedEvent[], number: number): st
             <div>
               <h1>${title}.</h1>
               <p>
-                ${timeText(found.atMs)} UTC, epoch ${epoch}. Why it left the host before: ${causeText(phases.cause)}.
+                ${localTime(found.atMs, `${timeText(found.atMs)} UTC`)}, epoch ${epoch}. Why it left the host before: ${causeText(phases.cause)}.
               </p>
             </div>
           </header>
