@@ -9,6 +9,8 @@ export interface EventsPageParts {
   readonly found: ReadEvents;
   /** Only events that contain this text. */
   readonly find: string;
+  /** Only events of this source; any other text: of all. */
+  readonly source: string;
   /** Only what needed a look. */
   readonly troubles: boolean;
   /** Where the form goes. */
@@ -16,11 +18,17 @@ export interface EventsPageParts {
 }
 
 const SHOWN = 500;
+const SOURCES: Readonly<Record<ClusterEvent["source"], string>> = {
+  operators: "what people decided",
+  vault: "takeovers and large commits",
+  proxies: "what proxies saw",
+};
 
-export function eventsPage({ found, find, troubles, path }: EventsPageParts): string {
+export function eventsPage({ found, find, source, troubles, path }: EventsPageParts): string {
   const once = new EventDedup();
   const wanted = find.trim().toLowerCase();
   const matching = found.events
+    .filter((event) => event.source === source || !Object.hasOwn(SOURCES, source))
     .filter((event) => event.text !== null && once.isNew(event) && (event.trouble || !troubles))
     .filter(({ text, by }) => `${text} ${by}`.toLowerCase().includes(wanted))
     .toReversed();
@@ -28,6 +36,16 @@ export function eventsPage({ found, find, troubles, path }: EventsPageParts): st
     title: "What has happened",
     content: html`<form method="get" action="${path}">
         <label><span>Only with this text</span><input name="find" type="search" value="${find}" autofocus /></label>
+        <label
+          ><span>Kind</span
+          ><select name="source">
+            <option value="">everything</option>
+            ${Object.entries(SOURCES).map(
+              ([value, text]) =>
+                html`<option value="${value}" ${value === source ? html`selected` : null}>${text}</option>`,
+            )}
+          </select></label
+        >
         <label
           ><input name="troubles" type="checkbox" value="1" ${troubles ? html`checked` : null} /> Only troubles</label
         >

@@ -176,7 +176,7 @@ async function showJobs(fields: Fields, { by, role }: Access, desk: Desk): Promi
 async function showEvents(path: string, fields: Fields, { by }: Access, desk: Desk): Promise<Reply> {
   const found = await desk.events(by);
   const [find, troubles] = [fields.get("find") ?? "", fields.get("troubles") === "1"];
-  return page(200, eventsPage({ found, find, troubles, path }));
+  return page(200, eventsPage({ found, find, source: fields.get("source") ?? "", troubles, path }));
 }
 
 /** Without a primary the page stays, and says that it knows nothing. */

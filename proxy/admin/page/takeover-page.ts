@@ -39,7 +39,8 @@ export function takeoverPage(events: readonly LoggedEvent[], number: number): st
             <div>
               <h1>${title}.</h1>
               <p>
-                ${localTime(found.atMs, `${timeText(found.atMs)} UTC`)}, epoch ${epoch}. Why it left the host before: ${causeText(phases.cause)}.
+                ${localTime(found.atMs, `${timeText(found.atMs)} UTC`)}, epoch ${epoch}. Why it left the host before:
+                ${causeText(phases.cause)}.
               </p>
             </div>
           </header>

@@ -22,8 +22,8 @@ const events = [
 const silent = [{ source: "proxies", what: "proxy-3", reason: "it does not answer" }] as const;
 
 /** Returns the lines of the list, as a person reads them. */
-function linesWith(find: string, troubles = false): readonly string[] {
-  const page = eventsPage({ found: { events, silent }, find, troubles, path: "/events" });
+function linesWith(find: string, troubles = false, source = ""): readonly string[] {
+  const page = eventsPage({ found: { events, silent }, find, source, troubles, path: "/events" });
   expect(page).toContain("it does not answer");
   return [...page.matchAll(/<li>([^]*?)<\/li>/g)].map(([, line = ""]) =>
     line
@@ -45,4 +45,10 @@ test("the page of events finds a text, a node or a person, and only troubles", (
   expect(linesWith("KIM")).toHaveLength(1);
   expect(linesWith("host-", true)).toEqual(["01-02 03:02:00 proxies see host-b down proxy-1"]);
   expect(linesWith("nothing of this")).toEqual([]);
+});
+
+test("the page of events shows one kind of them, and all for a kind that it does not know", () => {
+  expect(linesWith("", false, "vault")).toEqual(["01-02 03:01:00 host-a serves main host-a"]);
+  expect(linesWith("kim", false, "proxies")).toEqual([]);
+  expect(linesWith("", false, "constructor")).toHaveLength(3);
 });

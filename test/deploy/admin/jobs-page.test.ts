@@ -77,7 +77,9 @@ test("a job that hangs is named with its age, and a schedule with its next run",
   const usual = jobsNamed("report", { running: 1, runMs: 720_000, nextRunMs: Date.UTC(2026, 4, 18, 2) });
   expect(headline(jobsOf(slow, usual))).toBe("A job takes much longer than others of its name.");
   expect(pageOf(jobsOf(slow, usual))).toContain("one runs for 12 min, others took 3 s");
-  expect(pageOf(jobsOf(usual))).toContain('one runs for 12 min, next run <time datetime="2026-05-18T02:00:00.000Z">05-18 02:00 UTC</time>');
+  expect(pageOf(jobsOf(usual))).toContain(
+    'one runs for 12 min, next run <time datetime="2026-05-18T02:00:00.000Z">05-18 02:00 UTC</time>',
+  );
 });
 
 test("names and errors stay text, and an error of any length takes one line until somebody opens it", () => {
