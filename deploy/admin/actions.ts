@@ -14,9 +14,9 @@ import { openCommandNetworks } from "../cli/cluster/command-networks.ts";
 import { withClient } from "../cli/cluster/with-client.ts";
 import type { ReadEvents } from "../cli/events/cluster-event.ts";
 import { collectEvents } from "../cli/events/collect-events.ts";
-import type { PoolJobs } from "../cli/jobs/pool-jobs.ts";
 import type { CommandContext } from "../cli/terminal/command.ts";
 import { answerApi, API_PATH } from "./api.ts";
+import type { ShownJobs } from "./jobs-page.ts";
 import { checkFields, readOptions, shownPlan, type Fields, type PageOperation, type ShownPlan } from "./operation.ts";
 import { operationAt } from "./operations.ts";
 import { answerPerson } from "./person.ts";
@@ -45,7 +45,7 @@ export interface Desk {
   readonly keys: KeyRing;
   readonly runs: Runs;
   /** For the page of jobs. */
-  readonly jobs: SharedLook<PoolJobs>;
+  readonly jobs: SharedLook<ShownJobs>;
   readonly nowMs: number;
   /** Asks the cluster for something that this proxy does not know. */
   look<T>(by: string, question: (client: ClusterClient) => Promise<T>): Promise<T>;
@@ -63,7 +63,7 @@ const EVENTS = 2000;
 export class Actions {
   readonly #options: ActionsOptions;
   readonly #runs: Runs;
-  readonly #jobs: SharedLook<PoolJobs>;
+  readonly #jobs: SharedLook<ShownJobs>;
   #valid: Pick<Desk, "config" | "keys"> | null = null;
 
   constructor(options: ActionsOptions) {

@@ -11,13 +11,18 @@ import type { PoolId } from "../../shared/ids.ts";
 import { behindText, MOST_COUNTED } from "../../shared/wire/job-report.ts";
 import { countText, laterText } from "../cli/jobs/count-text.ts";
 import { aloneNames, CHECK_FIRST, heldBy, runningText, type HeldBy } from "../cli/jobs/job-problems.ts";
-import type { NamedJobs, PoolJobs } from "../cli/jobs/pool-jobs.ts";
+import type { FailedJob, NamedJobs, PoolJobs } from "../cli/jobs/pool-jobs.ts";
+
+export interface ShownJobs extends PoolJobs {
+  /** Some of those that were set aside. Absent: none. */
+  readonly failed?: readonly FailedJob[];
+}
 
 export interface JobsPageParts {
   readonly cluster: string;
   readonly pool: PoolId;
   /** Why nobody knows the jobs now, if no host could say. */
-  readonly found: PoolJobs | string;
+  readonly found: ShownJobs | string;
   /** Path of the operations; `null`: the person may only look. */
   readonly actions: string | null;
 }
@@ -33,7 +38,7 @@ export function jobsPage({ cluster, pool, found, actions }: JobsPageParts): stri
     server: "This proxy",
     pages: [],
     content: html`${say(tone, headline, html`<p>${detail}</p>`)}
-      ${isKnown ? [places(found), jobTable(found, actions)] : null}
+      ${isKnown ? [places(found), jobTable(found, actions), failedTable(found, actions)] : null}
       <section><a class="btn" href="/">Back to the overview</a></section>`,
   });
 }
@@ -142,11 +147,36 @@ function jobTable(found: PoolJobs, actions: string | null): Html | null {
   </section>`;
 }
 
+function failedTable({ pool, jobs, failed = [] }: ShownJobs, actions: string | null): Html | null {
+  if (failed.length === 0) return null;
+  const rows = failed.map(({ id, failures, endedMs, error }) => {
+    const query = new URLSearchParams({ pool, id }).toString();
+    const link = (word: string, text: string): Html | null =>
+      actions === null ? null : html`<a href="${actions}jobs/${word}?${query}">${text}</a>`;
+    return html`<tr>
+      <th scope="row"><bdi>${id}</bdi></th>
+      <td class="remarks">${error === null ? null : errorText(error, `job ${id}`)}</td>
+      <td class="num" data-label="attempts">${failures}</td>
+      <td class="num">${minuteOf(endedMs)}</td>
+      <td class="num">${link("cancel", "Delete…")} ${link("retry-job", "Retry…")}</td>
+    </tr>`;
+  });
+  const hasMore = jobs.reduce((sum, one) => sum + one.failed, 0) > failed.length;
+  return html`<section aria-labelledby="h-failed">
+    <div class="head">
+      <h2 id="h-failed">Failed jobs</h2>
+      ${hasMore ? html`<span class="soft">Only the newest. <code>hotspare jobs --list</code> shows more.</span>` : null}
+    </div>
+    ${table({ job: "", error: "", attempts: "num", "failed at": "num", "": "" }, rows, "pools queues")}
+  </section>`;
+}
+
 const row = (one: NamedJobs, held: HeldBy | null, own: Html | null): Html =>
   html`<tr>
     <th scope="row">${nameText(one.name)}</th>
     <td class="remarks">
-      ${stateOf(one, held)} ${timesText(one)} ${one.lastError === null ? null : errorText(one.lastError)}
+      ${stateOf(one, held)} ${timesText(one)}
+      ${one.lastError === null ? null : errorText(one.lastError, `name ${one.name}`)}
     </td>
     <td class="num" data-label="waiting">${countText(one.waiting)}</td>
     <td class="num" data-label="oldest">${one.waitMs === null ? "–" : spanText(one.waitMs)}</td>
@@ -208,11 +238,11 @@ const nameText = (name: string): Html =>
 const SHORT = 100;
 const LONGEST = 2000;
 
-/** A long one opens, so that the rows stay readable. */
-function errorText(error: string): Html {
+/** A long one opens, so that the rows stay readable. `owner` tells the script which of several equal ones is open. */
+function errorText(error: string, owner: string): Html {
   if (error.length <= SHORT) return html`<code class="error"><bdi>${error}</bdi></code>`;
   return html`<details class="error">
-    <summary>
+    <summary data-name="${owner}">
       <code><bdi>${error.slice(0, SHORT)}…</bdi></code>
     </summary>
     <code><bdi>${error.slice(0, LONGEST)}</bdi></code>

@@ -33,6 +33,7 @@ const OPERATIONS: Readonly<Record<string, PageOperation>> = {
   "node/online": nodeOnline,
   "node/remove": nodeRemove,
   "jobs/retry": jobOperation("retry"),
+  "jobs/retry-job": jobOperation("retry-job"),
   "jobs/cancel": jobOperation("cancel"),
   "jobs/cancel-failed": jobOperation("cancel-failed"),
   "jobs/cancel-waiting": jobOperation("cancel-waiting"),

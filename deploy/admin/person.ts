@@ -7,12 +7,12 @@ import type { IncomingMessage } from "node:http";
 import { isHotspareError, type HotspareError } from "../../shared/errors.ts";
 import { json, type NodeRequest, type Reply } from "../../shared/wire/transport/node-server.ts";
 import { choosePool } from "../cli/cluster/choose-pool.ts";
-import { readJobs, type PoolJobs } from "../cli/jobs/pool-jobs.ts";
+import { failedJobs, readJobs } from "../cli/jobs/pool-jobs.ts";
 import { requireOperator, type Access } from "./access.ts";
 import type { Asked, Desk } from "./actions.ts";
 import { CHOOSE, formPage, impossiblePage, lostPage, planPage, refusalPage, runPage } from "./action-page.ts";
 import { eventsPage } from "./events-page.ts";
-import { jobsPage } from "./jobs-page.ts";
+import { jobsPage, type ShownJobs } from "./jobs-page.ts";
 import { missingField, type Fields, type PageOperation } from "./operation.ts";
 import { operationAt } from "./operations.ts";
 import { goTo, page } from "./page-reply.ts";
@@ -162,7 +162,11 @@ const homeOf = (operation: PageOperation | null, fields: Fields): string =>
 async function showJobs(fields: Fields, { by, role }: Access, desk: Desk): Promise<Reply> {
   try {
     const pool = choosePool(desk.config, fields.get("pool") || undefined);
-    const ask = (): Promise<PoolJobs> => desk.look(by, (client) => readJobs(client, pool));
+    const ask = (): Promise<ShownJobs> =>
+      desk.look(by, async (client) => {
+        const jobs = await readJobs(client, pool);
+        return { ...jobs, failed: await failedJobs(client, jobs) };
+      });
     const found = await desk.jobs.at(pool, ask).catch(problemOf);
     const actions = role === "operate" ? ACTIONS_PATH : null;
     return page(200, jobsPage({ cluster: desk.config.cluster, pool, found, actions }));

@@ -118,6 +118,19 @@ describe("the admin API", () => {
     });
   });
 
+  test("runs one job again only if it was set aside", async () => {
+    await add("count", 1, { key: "late", after: "1h" });
+    const about = { pool: "main", id: "count late" };
+    expect(await ask("jobs/retry-job?dryRun=true", { body: about })).toMatchObject({
+      status: 400,
+      body: { error: { message: "id: job count late is not set aside" } },
+    });
+    expect(await nodes.command("jobs", "--retry-job", about.id)).toContain("job count late is not set aside");
+    expect(await row("count")).toMatchObject({ later: 1 });
+    await ask("jobs/cancel", { body: about });
+    await expect(nodes.command("jobs", "--retry-job", about.id)).rejects.toThrow("there is no job count late");
+  });
+
   test("stops a job that runs, which completes nothing more and does not run again", async () => {
     const said = join(nodes.folder, "said");
     await add("stubborn", 1, { key: "one" }, said);
@@ -239,6 +252,25 @@ describe.skipIf(why !== null).each([true, false])(
       await page.getByRole("link", { name: "Back" }).click();
       // They fail again, and the page shows it by itself.
       await page.getByRole("heading", { name: "2 jobs have failed." }).waitFor();
+    });
+
+    test("lists each failed job, runs one of them again, and deletes one", async () => {
+      const id = "wrong <b>a & b</b>";
+      await add("wrong", 1, { key: "<b>a & b</b>" });
+      await rowOf(id).waitFor();
+      expect(await rowOf(id).innerText()).toContain("no such table: nowhere");
+      await ask("jobs/pause", { body: { name: "wrong" } });
+      await rowOf(id).getByRole("link", { name: "Retry…" }).click();
+      await page.getByRole("button", { name: `Retry ${id}` }).click();
+      await page.getByRole("heading", { name: `job ${id} runs again.` }).waitFor();
+      expect(await row("wrong")).toMatchObject({ waiting: 1, failed: 2 });
+      await ask("jobs/resume", { body: { name: "wrong" } });
+      await until(async () => (await row("wrong"))?.failed === 3);
+      await page.getByRole("link", { name: "Back" }).click();
+      await rowOf(id).getByRole("link", { name: "Delete…" }).click();
+      await page.getByRole("button", { name: `Delete ${id}` }).click();
+      await page.getByRole("heading", { name: `job ${id} is deleted.` }).waitFor();
+      expect(await row("wrong")).toMatchObject({ waiting: 0, failed: 2 });
     });
   },
 );

@@ -4,7 +4,7 @@ import { jobsPage } from "../../deploy/admin/jobs-page.ts";
 import { ACTIONS_PATH } from "../../deploy/admin/person.ts";
 import { operationAt } from "../../deploy/admin/operations.ts";
 import { MAIN } from "../proxy/core/world.ts";
-import { manyJobs, someJobs } from "./many-jobs.ts";
+import { FAILED, manyJobs, someJobs } from "./many-jobs.ts";
 import { NOW_MS } from "./past.ts";
 
 const run = { id: "1", operation: "node/offline", by: "kim@office", reason: "", startedMs: NOW_MS } as const;
@@ -68,7 +68,8 @@ export const FORMS: Readonly<Record<string, () => string>> = {
       },
       { title: "Join a machine", home: "/", file: "" },
     ),
-  jobs: () => jobsPage({ cluster: "shop", pool: MAIN, found: someJobs(), actions: ACTIONS_PATH }),
+  jobs: () =>
+    jobsPage({ cluster: "shop", pool: MAIN, found: { ...someJobs(), failed: FAILED }, actions: ACTIONS_PATH }),
   "jobs-thirty": () => jobsPage({ cluster: "shop", pool: MAIN, found: manyJobs(), actions: ACTIONS_PATH }),
   "jobs-unknown": () =>
     jobsPage({

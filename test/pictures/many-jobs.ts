@@ -1,5 +1,5 @@
 /** The jobs of a pool in each of their states, and thirty names with errors as long as they may be. */
-import type { NamedJobs, PoolJobs } from "../../deploy/cli/jobs/pool-jobs.ts";
+import type { FailedJob, NamedJobs, PoolJobs } from "../../deploy/cli/jobs/pool-jobs.ts";
 import { A, B, MAIN } from "../proxy/core/world.ts";
 
 export const jobsNamed = (name: string, more: Partial<NamedJobs> = {}): NamedJobs => ({
@@ -43,6 +43,13 @@ export const someJobs = (): PoolJobs =>
     jobsNamed("report", { running: 1, runMs: 720_000, usualMs: 3000, nextRunMs: Date.UTC(2026, 4, 18, 2) }),
     jobsNamed("reprot", { waiting: 1, waitMs: 600_000 }),
   );
+
+export const FAILED: readonly FailedJob[] = [90_211, 90_214].map((key) => ({
+  id: `invoice ${key}`,
+  failures: 8,
+  error: "connect ECONNREFUSED 10.0.0.40:631",
+  endedMs: Date.UTC(2026, 0, 15, 2, 51),
+}));
 
 export const manyJobs = (): PoolJobs =>
   jobsOf(

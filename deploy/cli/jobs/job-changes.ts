@@ -13,6 +13,7 @@ import {
   findJob,
   pauseJobs,
   readJobs,
+  retryJob,
   retryJobs,
   stopJobs,
   type Cancelled,
@@ -93,6 +94,28 @@ const retry = ofName({
   change: retryJobs,
   done: (changed, name) => `${jobsText(changed)} of ${name} run again`,
 });
+
+const retryOne: JobChange = {
+  title: "Run a failed job again",
+  isFor: null,
+  plan: async (client, pool, id) => {
+    const job = await findJob(client, pool, id);
+    if (job === null) throw noJob(id);
+    if (job.state !== "failed") throw unusable(`id: ${notFailedText(id)}`);
+    return {
+      question: `Run job ${id} again?`,
+      effects: [`It is one of ${job.name}, and begins again with all its attempts. Its finished steps stay done.`],
+      button: `Retry ${id}`,
+    };
+  },
+  run: async (client, pool, id) => {
+    if (await retryJob(client, pool, id)) return { changed: 1, text: `job ${id} runs again` };
+    if ((await findJob(client, pool, id)) === null) throw noJob(id);
+    return { changed: 0, text: notFailedText(id) };
+  },
+};
+
+const notFailedText = (id: string): string => `job ${id} is not set aside`;
 
 const cancel: JobChange = {
   title: "Cancel a job",
@@ -229,6 +252,7 @@ const resume = ofName({
 /** By the word of its option and of its path. */
 export const jobChanges = {
   retry,
+  "retry-job": retryOne,
   cancel,
   "cancel-failed": cancelFailed,
   "cancel-waiting": cancelWaiting,

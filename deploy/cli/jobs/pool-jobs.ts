@@ -1,7 +1,7 @@
 /** Asks the host that serves a pool for its jobs, and changes them. */
 import type { Query } from "../../../host/app/app-worker.ts";
 import { COUNT_JOBS, ISOLATED, LIMITED, type JobCounts } from "../../../host/app/jobs/job-counts.ts";
-import { JOB_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
+import { JOB_TIME, WALL_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
 import { deleteJobs, retryJobs as retry, stopJobs as stop } from "../../../host/app/jobs/tables/job-statements.ts";
 import type { Row } from "../../../host/store/sqlite/db.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
@@ -115,6 +115,17 @@ export const retryJobs = async (client: ClusterClient, pool: PoolId, name: strin
     "state = 'later' and failures > 0 and began_ms <= ?",
   ]);
 
+/** Lets one job begin that was set aside. Returns whether it was. */
+export async function retryJob(client: ClusterClient, pool: PoolId, id: string): Promise<boolean> {
+  const statements = retry("select id from jobs where id = ? and state = 'failed'");
+  const [changed = []] = await write(
+    client,
+    pool,
+    statements.map((sql): Query => [sql, id]),
+  );
+  return changed.length > 0;
+}
+
 /** Deletes the jobs that were set aside, or those that have not begun. Returns their number. */
 export const cancelJobs = async (
   client: ClusterClient,
@@ -204,4 +215,23 @@ export async function listJobs(
   const [found = []] = (await send(client, pool, reading(query))) as readonly (readonly ListedJob[])[];
   if (found.length === 0) await requireKnown(client, pool, name);
   return { jobs: found.slice(0, limit), hasMore: found.length > limit };
+}
+
+export interface FailedJob extends Pick<ListedJob, "id" | "failures" | "error"> {
+  /** Since 1970. */
+  readonly endedMs: number;
+}
+
+const MOST_FAILED = 20;
+
+/** Returns the newest jobs that were set aside. Each name has an equal share, so that a flood of one hides no other. */
+export async function failedJobs(client: ClusterClient, { pool, jobs }: PoolJobs): Promise<readonly FailedJob[]> {
+  const names = jobs.filter(({ failed }) => failed > 0).slice(0, MOST_FAILED);
+  if (names.length === 0) return [];
+  const sql = `select id, failures + crashes as failures, substr(error, 1, ${MAX_ERROR_LETTERS}) as error,
+      ended_ms + ${WALL_TIME} - ${JOB_TIME} as endedMs
+    from jobs where state = 'failed' and name = ? order by ended_ms desc limit ${Math.floor(MOST_FAILED / names.length)}`;
+  const queries = names.map(({ name }): Query => [sql, name]);
+  const found = await send(client, pool, { type: "read", consistency: "local", queries });
+  return (found as readonly (readonly FailedJob[])[]).flat();
 }

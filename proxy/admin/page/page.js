@@ -125,7 +125,10 @@ function show(now, then) {
 /** Links and menus by what they say. Numbers in it may change. */
 function controls(main) {
   const nameOf = (control) =>
-    control.getAttribute("href") ?? control.getAttribute("aria-label") ?? control.textContent.replace(/\d+/g, "");
+    control.dataset.name ??
+    control.getAttribute("href") ??
+    control.getAttribute("aria-label") ??
+    control.textContent.replace(/\d+/g, "");
   return new Map([...main.querySelectorAll("a, summary, button")].map((control) => [nameOf(control), control]));
 }
 

@@ -1,7 +1,7 @@
 /** What the page of a pool's jobs says first, and whether it stays readable and honest. */
 import { expect, test } from "vitest";
 import { jobsPage, type JobsPageParts } from "../../../deploy/admin/jobs-page.ts";
-import { jobsNamed, jobsOf, manyJobs, someJobs } from "../../pictures/many-jobs.ts";
+import { FAILED, jobsNamed, jobsOf, manyJobs, someJobs } from "../../pictures/many-jobs.ts";
 import { MAIN } from "../../proxy/core/world.ts";
 
 const pageOf = (found: JobsPageParts["found"], actions: string | null = "/do/"): string =>
@@ -86,7 +86,9 @@ test("names and errors stay text, and an error of any length takes one line unti
   const page = pageOf(manyJobs());
   expect(page).not.toContain("<b>no answer");
   expect(page).toContain("&lt;b&gt;no answer");
-  const summaries = [...page.matchAll(/<summary>(.*?)<\/summary>/gs)].map(([, text = ""]) => text.length);
+  const summaries = [...page.matchAll(/<summary data-name="[^"]*">(.*?)<\/summary>/gs)].map(
+    ([, text = ""]) => text.length,
+  );
   expect(summaries.length).toBe(6);
   expect(Math.max(...summaries)).toBeLessThan(250);
 });
@@ -105,4 +107,14 @@ test("each name has the operations that make sense for it, also with signs that 
 
 test("a person who may only look gets no operation", () => {
   expect(pageOf(someJobs(), null)).not.toContain("jobs/");
+});
+
+test("a failed job has its id and its error as text, and operations only for those who may operate", () => {
+  const failed = FAILED.map((job) => ({ ...job, id: '"><i>&pool=other', error: "<i>".repeat(50) }));
+  const page = pageOf({ ...someJobs(), failed });
+  expect(page).not.toContain("<i>");
+  expect(page).toContain('href="/do/jobs/retry-job?pool=main&amp;id=%22%3E%3Ci%3E%26pool%3Dother"');
+  expect(page).toContain("Only the newest.");
+  expect(pageOf({ ...someJobs(), failed }, null)).not.toContain("Retry…");
+  expect(pageOf({ ...jobsOf(jobsNamed("invoice", { failed: 2 })), failed })).not.toContain("Only the newest.");
 });
