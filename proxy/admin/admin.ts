@@ -22,7 +22,7 @@ import type { DayHistory } from "../status/day-history.ts";
 import type { EventLog } from "../status/event-log.ts";
 import { UNDER_SYSTEMD } from "./page/findings.ts";
 import type { PageParts } from "./page/overview-page.ts";
-import { withRelativeLinks } from "./page/relative-links.ts";
+import { withRelativeLinks } from "./relative-links.ts";
 import { answerProbe, type ProbeOptions } from "./health-endpoints.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 

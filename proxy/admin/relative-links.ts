@@ -2,7 +2,7 @@
  * Makes the links of a page relative, so that the page also works below a path of another site: a reverse proxy there removes the beginning
  * of each path, and the page cannot know it. Pure.
  */
-import type { Reply } from "../../../shared/wire/transport/node-server.ts";
+import type { Reply } from "../../shared/wire/transport/node-server.ts";
 
 /** What people typed has no quotation mark in the page, so that no text looks like a link. */
 const LINKS = /\b(href|src|action)="\//g;
