@@ -116,6 +116,7 @@ class ProxyNode {
       certificates: options.certificates,
       notices: () => this.#notifier?.report() ?? null,
       issued: () => this.#certificates?.report() ?? null,
+      requestsPerSecond: () => this.#day.requestsPerSecond,
       onQuarantine: (reason) => this.#publish({ type: "quarantine", node: id, reason }),
     });
     const init = { bootId: this.#bootId, seed: random.bytes(4).readInt32LE(), own: this.#selfMonitor.state() };

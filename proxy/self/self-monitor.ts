@@ -33,6 +33,8 @@ export interface SelfMonitorOptions {
   readonly notices?: () => NoticeReport | null;
   /** Returns what it has from an authority; `null`: nothing. Default: nothing. */
   readonly issued?: () => CertificateReport | null;
+  /** `null`, and by default: it has not counted yet. */
+  readonly requestsPerSecond?: () => number | null;
   /** Called when this proxy distrusts its own clock, and with `null` when it trusts it again. */
   readonly onQuarantine: (reason: string | null) => void;
 }
@@ -73,6 +75,7 @@ export class SelfMonitor {
     const { clock, configStatus, keyIds, certificates } = this.#options;
     const notices = this.#options.notices?.() ?? null;
     const issued = this.#options.issued?.() ?? null;
+    const requestsPerSecond = this.#options.requestsPerSecond?.() ?? null;
     const { config, ...others } = configStatus();
     return {
       wallAheadMs: Math.round(clock.wallMs() - clock.monotonicMs()),
@@ -85,6 +88,7 @@ export class SelfMonitor {
       certificates: certificates?.() ?? [],
       ...(notices && { notices }),
       ...(issued && { issued }),
+      ...(requestsPerSecond !== null && { requestsPerSecond }),
     };
   }
 

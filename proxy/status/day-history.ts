@@ -1,4 +1,4 @@
-/** Keeps what this proxy measured in the last 24 hours, one sample a minute. Bounded, in memory only. */
+/** Keeps what this proxy measured in the last 24 hours, one sample a minute, and its present load. Bounded, in memory only. */
 
 export interface Sample {
   readonly atMs: number;
@@ -23,12 +23,30 @@ export interface Measured extends Pick<Sample, "atMs" | "vaultMs" | "lagMs"> {
   readonly failures: number;
 }
 
+/** By the monotonic clock. */
+type Counted = Pick<Measured, "atMs" | "requests">;
+
 export const SAMPLE_MS = 60_000;
 const MAX_SAMPLES = DAY_MS / SAMPLE_MS;
 
 export class DayHistory {
   #last: Measured | null = null;
   #samples: readonly Sample[] = [];
+  #counted: Counted | null = null;
+  #requestsPerSecond: number | null = null;
+
+  count(counted: Counted): void {
+    const last = this.#counted;
+    this.#counted = counted;
+    if (last === null || counted.atMs <= last.atMs) return;
+    const perSecond = (Math.max(0, counted.requests - last.requests) * 1000) / (counted.atMs - last.atMs);
+    this.#requestsPerSecond = Math.round(perSecond * 10) / 10;
+  }
+
+  /** Between the last two counts; `null`: there are no two yet. */
+  get requestsPerSecond(): number | null {
+    return this.#requestsPerSecond;
+  }
 
   add(measured: Measured): void {
     const { atMs, vaultMs, lagMs } = measured;

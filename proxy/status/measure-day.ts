@@ -1,4 +1,4 @@
-/** Measures requests, the vault and the lag once a minute for the graphs of the page. */
+/** Measures requests, the vault and the lag once a minute for the graphs of the page, and requests more often for its picture. */
 import type { Registry } from "prom-client";
 import { rest, type Clock } from "../../shared/clock.ts";
 import { isKnownLag, SAMPLE_MS, type DayHistory, type Measured } from "./day-history.ts";
@@ -14,20 +14,25 @@ export interface MeasureOptions {
   readonly onStatus: (status: ProxyStatus) => void;
 }
 
+/** Each count asks all workers for their metrics. */
+const COUNT_MS = 10_000;
+const REQUESTS = "hotspare_proxy_requests_total";
+
 /** Ends with the signal. */
 export async function measureDay(history: DayHistory, options: MeasureOptions): Promise<void> {
-  const { clock, signal } = options;
-  while (!signal.aborted) {
-    history.add(await measure(options));
-    await rest(clock, SAMPLE_MS, signal).catch(() => undefined);
+  const { clock, signal, metrics } = options;
+  for (let counts = 0; !signal.aborted; counts += 1) {
+    const register = await metrics();
+    history.count({ atMs: clock.monotonicMs(), requests: await sumOf(register, REQUESTS) });
+    if (counts % (SAMPLE_MS / COUNT_MS) === 0) history.add(await measure(register, options));
+    await rest(clock, COUNT_MS, signal).catch(() => undefined);
   }
 }
 
-async function measure({ clock, status, metrics, onStatus }: MeasureOptions): Promise<Measured> {
-  const register = await metrics();
+async function measure(register: Registry, { clock, status, onStatus }: MeasureOptions): Promise<Measured> {
   const [requests, refused, unanswered] = await Promise.all([
-    sumOf(register, "hotspare_proxy_requests_total"),
-    sumOf(register, "hotspare_proxy_requests_total", ({ status }) => Number(status) >= 500),
+    sumOf(register, REQUESTS),
+    sumOf(register, REQUESTS, ({ status }) => Number(status) >= 500),
     sumOf(register, "hotspare_proxy_failures_total"),
   ]);
   const failures = refused + unanswered;

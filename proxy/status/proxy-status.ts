@@ -124,6 +124,7 @@ function proxyNodeStatus(id: NodeId, source: StatusSource): Whole<ProxyNodeStatu
     keys: content?.keys ?? null,
     certificates: (isSelf ? state.own.certificates : content?.certificates) ?? [],
     issued: ((isSelf ? state.own.issued : content?.issued)?.has ?? []).map(({ name, endMs }) => ({ name, endMs })),
+    requestsPerSecond: (isSelf ? state.own : content)?.requestsPerSecond ?? null,
     protocol: isSelf ? null : protocolProblem(id),
     speaks: isSelf ? PROTOCOL : null,
     node: isSelf ? process.versions.node : null,

@@ -119,6 +119,8 @@ const ProxyStatus = Type.Object({
   protocol: Type.Optional(orNull(Type.String())),
   /** Its certificates from an authority, each with its end. */
   issued: Type.Optional(Type.Array(Type.Object({ name: Type.String(), endMs: Type.Number() }))),
+  /** Of its clients, in the last seconds; `null`: no report. */
+  requestsPerSecond: Type.Optional(orNull(Type.Number())),
 });
 const MaintenanceStatus = Type.Object({
   ...Decided,

@@ -178,6 +178,8 @@ export const Observation = Type.Object({
       notices: Type.Optional(NoticeReport),
       /** Absent: the proxy gets no certificates from an authority, or is older than this field. */
       issued: Type.Optional(CertificateReport),
+      /** For people. Absent: the proxy has not counted yet, or is older than this field. */
+      requestsPerSecond: Type.Optional(Type.Number({ minimum: 0 })),
     }),
   ),
 });

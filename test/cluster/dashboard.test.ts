@@ -80,6 +80,19 @@ describe.skipIf(why !== null).each(["mouse", "keyboard"] as const)(
       expect(strange).toEqual([]);
     });
 
+    test.runIf(hand === "mouse")("shows the requests per second of each proxy, also of another one", async () => {
+      await page.goto(url);
+      const loadOf = async (id: string): Promise<number> =>
+        Number(/([\d.]+) requests\/s/.exec(await page.locator(".proxy").filter({ hasText: id }).innerText())?.[1]);
+      await until(
+        async () => {
+          await (await fetch(`${nodes.url("proxy-2")}/spaces/none`)).arrayBuffer();
+          return (await loadOf("proxy-2")) > 0 && (await loadOf("proxy-1")) === 0;
+        },
+        { everyMs: 100 },
+      );
+    });
+
     test("asks for a sign-in before it shows an operation", async () => {
       await page.goto(url);
       await use(page.getByRole("link", { name: "Switch over…" }));

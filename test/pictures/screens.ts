@@ -16,7 +16,9 @@ const THREE = ["proxy-1", "proxy-2", "proxy-3"].map(parseNodeId);
 
 function of(world: World): ProxyStatus {
   const status = statusOf(world);
-  const proxies = status.proxies.slice(0, 1).flatMap((own) => THREE.map((id) => ({ ...own, id })));
+  const proxies = status.proxies
+    .slice(0, 1)
+    .flatMap((own) => THREE.map((id, at) => ({ ...own, id, requestsPerSecond: 21 + at })));
   return { ...status, cluster: "shop", proxies };
 }
 

@@ -161,6 +161,7 @@ const NOT_TOLD = {
   pendingRestart: [],
   certificates: [],
   issued: [],
+  requestsPerSecond: null,
   speaks: null,
   node: null,
 };

@@ -16,7 +16,7 @@ interface Series {
   readonly text: (value: number) => string;
 }
 
-const perSecond = (value: number): string => (value < 10 ? value.toFixed(1) : String(Math.round(value)));
+export const perSecond = (value: number): string => (value < 10 ? value.toFixed(1) : String(Math.round(value)));
 
 const SERIES: readonly Series[] = [
   { title: "requests a second", valueOf: ({ requests }) => requests, text: perSecond },

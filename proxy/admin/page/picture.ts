@@ -2,6 +2,7 @@
 import type { ProxyStatus } from "../../status/proxy-status.ts";
 import { causeText } from "../../status/cause-text.ts";
 import { nodeRemarks } from "../../status/node-remarks.ts";
+import { perSecond } from "./day-graphs.ts";
 import { isActive, isSilent } from "./findings.ts";
 import { html, type Html } from "./html.ts";
 import { markOf, type Mark } from "./marks.ts";
@@ -24,7 +25,9 @@ export function picture(status: ProxyStatus, actions: string | null, downFor: (h
   const writes = hosts.map((host, at) => ({ from: at, to: at, line: lineOfVault(host) }));
   return html`<div class="pic">
     <div class="bar">
-      <b>clients</b><span>${waiting === 0 ? "none waits" : html`<b class="hot">${waiting} wait</b>`}</span>
+      <b>clients</b>${load(allRequests(status))}<span
+        >${waiting === 0 ? "none waits" : html`<b class="hot">${waiting} wait</b>`}</span
+      >
     </div>
     ${lines(clients, proxies.length, proxies.length)}
     <div class="row n${proxies.length}">${proxies.map((proxy) => proxyBox(proxy, status))}</div>
@@ -70,13 +73,24 @@ function vaultText({ hosts }: ProxyStatus): string {
   return hosts.some(({ health }) => health === "up") ? "no host can write to it" : "no host says how it is";
 }
 
+const load = (requests: number | null): Html | null =>
+  requests === null ? null : html`<span>${perSecond(requests)} requests/s</span>`;
+
+/** `null`: a proxy that may have clients does not say how many. */
+function allRequests({ proxies }: ProxyStatus): number | null {
+  const loads = proxies.filter(({ health }) => health !== "down").map(({ requestsPerSecond }) => requestsPerSecond);
+  return loads.every((one) => one !== null) ? loads.reduce((sum, one) => sum + one, 0) : null;
+}
+
 function proxyBox(proxy: Proxy, { self }: ProxyStatus): Html {
-  const { id, health, offline, reason } = proxy;
+  const { id, health, offline, reason, requestsPerSecond } = proxy;
   const mark: Mark = offline !== null ? "off" : health === "up" ? "ok" : health === "unknown" ? "unknown" : "bad";
   const tone = mark === "bad" ? "bad" : "";
   const text = offline ?? reason ?? (health === "up" ? "" : health);
   return html`<div class="proxy ${tone}">
-    ${markOf(mark)}<b>${id}</b>${id === self ? html`<span class="here">this node</span>` : null}<span>${text}</span>
+    ${markOf(mark)}<b>${id}</b>${id === self ? html`<span class="here">this node</span>` : null}${load(requestsPerSecond)}<span
+      >${text}</span
+    >
   </div>`;
 }
 

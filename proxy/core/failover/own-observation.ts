@@ -24,6 +24,8 @@ export interface SelfReport {
   readonly notices?: NonNullable<ObservationContent["notices"]>;
   /** Absent: it gets no certificates from an authority. */
   readonly issued?: NonNullable<ObservationContent["issued"]>;
+  /** Absent: it has not counted yet. */
+  readonly requestsPerSecond?: number;
 }
 
 export function ownObservation(
@@ -46,6 +48,7 @@ export function ownObservation(
     ...(certificates.length > 0 && { certificates }),
     ...(notices && { notices }),
     ...(own.issued && { issued: own.issued }),
+    ...(own.requestsPerSecond !== undefined && { requestsPerSecond: own.requestsPerSecond }),
     decisions,
   };
 }

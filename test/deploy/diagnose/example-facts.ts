@@ -79,6 +79,7 @@ const proxyAnswer = (id: string) => ({
   pendingRestart: [],
   certificates: [],
   issued: [],
+  requestsPerSecond: null,
   speaks: null,
   node: null,
   keys: null,

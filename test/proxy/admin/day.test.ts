@@ -2,6 +2,8 @@
 import { expect, test } from "vitest";
 import { dayGraphs } from "../../../proxy/admin/page/day-graphs.ts";
 import { DayHistory, SAMPLE_MS } from "../../../proxy/status/day-history.ts";
+import { SCREENS } from "../../pictures/screens.ts";
+import { pageOf } from "./page-of.ts";
 
 const measured = (minute: number, requests: number) =>
   ({ atMs: minute * SAMPLE_MS, requests, failures: 0, vaultMs: 2, lagMs: null }) as const;
@@ -10,6 +12,25 @@ test("a sample of the day has the requests per second since the one before, and 
   const day = new DayHistory();
   for (const one of [measured(0, 100), measured(1, 700), measured(1, 800), measured(2, 800)]) day.add(one);
   expect(day.samples.map(({ requests }) => requests)).toEqual([10, 0]);
+});
+
+test("the present load of a proxy is unknown after one count, and then that between the last two", () => {
+  const day = new DayHistory();
+  const loads = [100, 133, 133].map((requests, at) => {
+    day.count({ atMs: at * 10_000, requests });
+    return day.requestsPerSecond;
+  });
+  expect(loads).toEqual([null, 3.3, 0]);
+});
+
+test("the picture has the sum of all requests only if each proxy that runs reports its own", () => {
+  const status = SCREENS["well"]!();
+  const loadsWith = (health: string): readonly string[] => {
+    const proxies = status.proxies.with(2, { ...status.proxies[2]!, health, requestsPerSecond: null });
+    return pageOf({ ...status, proxies }).match(/\d+(?= requests\/s)/g) ?? [];
+  };
+  expect(loadsWith("up")).toEqual(["21", "22"]);
+  expect(loadsWith("down")).toEqual(["43", "21", "22"]);
 });
 
 test("the history of a proxy covers one day", () => {
