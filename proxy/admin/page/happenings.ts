@@ -17,6 +17,8 @@ export interface PastOperation {
 }
 
 export interface Happening {
+  /** Of its line in the page. */
+  readonly id: string;
   readonly atMs: number;
   readonly mark: Mark;
   readonly text: string;
@@ -40,7 +42,7 @@ export function happenings(
       if (isMinor || isMoment(entry, events.slice(at))) return [];
       const change = event.type === "decided" ? changeText(event, events.slice(0, at)) : text;
       const takeover = event.type === "served" && event.phases !== null ? number : null;
-      return [{ atMs, mark: event.type === "served" ? "well" : tone, text: change, takeover }];
+      return [{ id: `event-${number}`, atMs, mark: event.type === "served" ? "well" : tone, text: change, takeover }];
     })
     .concat(operations.map(tellOperation))
     .toSorted((a, b) => b.atMs - a.atMs)
@@ -51,7 +53,7 @@ function tellOperation({ atMs, by, title, reason, state, text }: PastOperation):
   const mark = ({ running: "moving", done: "ok", failed: "warn" } as const)[state];
   const why = reason === "" ? "" : ` (${reason})`;
   const end = state === "running" ? "in progress" : state === "failed" ? `failed: ${text}` : text;
-  return { atMs, mark, text: `${by}: ${title}${why}: ${end}`, takeover: null };
+  return { id: `operation-${atMs}`, atMs, mark, text: `${by}: ${title}${why}: ${end}`, takeover: null };
 }
 
 function isMoment({ atMs, event }: LoggedEvent, later: readonly LoggedEvent[]): boolean {

@@ -55,6 +55,7 @@ export function overviewPage({
 }: PageParts): string {
   const waitingMs = (pool: string): number | null => unservedMs(pool, { events, nowMs });
   const [worst, ...others] = findings(status, { waitingMs, startCommand }) as readonly [Finding, ...Finding[]];
+  const past = happenings(events, operations);
   return livePage({
     tone: worst.tone,
     headline: worst.headline,
@@ -80,8 +81,7 @@ export function overviewPage({
         ${picture(status, actions, (host) => downFor(host, { events, nowMs }))}
       </section>
       ${poolTable({ status, events, nowMs }, actions)} ${inactivePools(status, actions)} ${addressTable(status)}
-      ${backupTable(status)} ${dayGraphs(day, nowMs)} ${happened({ events, operations, status, actions })}
-      ${nodeTable(status)}`,
+      ${backupTable(status)} ${dayGraphs(day, nowMs, past)} ${happened(past, status, actions)} ${nodeTable(status)}`,
   });
 }
 
@@ -279,19 +279,13 @@ function inactivePools({ pools }: ProxyStatus, actions: string | null): Html | n
 /** So many are shown at once. */
 const NEWEST = 12;
 
-function happened({
-  events,
-  operations,
-  status,
-  actions,
-}: Pick<PageParts, "events" | "operations" | "status" | "actions">): Html | null {
-  const all = happenings(events, operations);
+function happened(all: readonly Happening[], status: ProxyStatus, actions: string | null): Html | null {
   if (all.length === 0) return null;
   const list = (some: readonly Happening[]): Html =>
     html`<ol class="log">
       ${some.map(
-        ({ atMs, mark, text, takeover }) =>
-          html`<li>
+        ({ id, atMs, mark, text, takeover }) =>
+          html`<li id="${id}">
             ${localTime(atMs)} ${markOf(mark)}
             ${takeover === null ? html`<span>${text}</span>` : html`<a href="${TAKEOVERS}${takeover}">${text}</a>`}
           </li>`,

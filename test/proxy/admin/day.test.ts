@@ -1,7 +1,9 @@
 /** The graphs of the last 24 hours. */
 import { expect, test } from "vitest";
 import { dayGraphs } from "../../../proxy/admin/page/day-graphs.ts";
+import { happenings } from "../../../proxy/admin/page/happenings.ts";
 import { DayHistory, SAMPLE_MS } from "../../../proxy/status/day-history.ts";
+import { DAY, EVENTS, NOW_MS } from "../../pictures/past.ts";
 import { SCREENS } from "../../pictures/screens.ts";
 import { pageOf } from "./page-of.ts";
 
@@ -46,4 +48,16 @@ test("the graphs of a day are absent on a new proxy, and small on a long day", (
   expect(dayGraphs(day.samples, SAMPLE_MS)).toBeNull();
   for (let minute = 2; minute <= 1500; minute += 1) day.add(measured(minute, minute ** 2));
   expect(dayGraphs(day.samples, 1500 * SAMPLE_MS)!.source.length).toBeLessThan(6000);
+});
+
+test("the graphs have one mark for events that are close, that of the worst, and none for those before the axis", () => {
+  const [event] = happenings(EVENTS);
+  const events = [
+    { ...event!, mark: "ok", text: "well again" },
+    { ...event!, mark: "bad", text: "<b>down</b>" },
+    { ...event!, atMs: 0, text: "long ago" },
+  ] as const;
+  expect(dayGraphs(DAY, NOW_MS, events)!.source.match(/(?<=<title>).*(?=<\/title>)/g)).toEqual([
+    "&lt;b&gt;down&lt;/b&gt; (and 1 more)",
+  ]);
 });
