@@ -182,13 +182,22 @@ function isEven(pools: readonly Pool[], { hosts }: ProxyStatus): boolean {
   return Math.max(...loads, 0) - Math.min(...loads, Number.POSITIVE_INFINITY) < 2;
 }
 
+/** The script shows so many pools, and all that need a look. */
+const UNFOLDED = 12;
+const WELL = 2;
+
+/** Unserved pools come first, then those with a remark or without a successor. */
+function rankOf({ state, trouble, next, alone, jobs, program, primary }: Pool): number {
+  if (state !== "serving") return 0;
+  const hasRemarks = trouble !== null || [...programRemarks(program, primary), ...jobRemarks(jobs)].length > 0;
+  return hasRemarks || (next === null && alone === null) ? 1 : WELL;
+}
+
 function poolTable(served: Served, actions: string | null): Html {
   const { pools } = served.status;
-  const rank = (state: string): number => (state === "serving" ? 1 : 0);
-  const active = pools
-    .filter(isActive)
-    .toSorted((a, b) => rank(a.state) - rank(b.state) || BY_NAME.compare(a.id, b.id));
-  const rows = active.map((pool) => {
+  const active = pools.filter(isActive).toSorted((a, b) => rankOf(a) - rankOf(b) || BY_NAME.compare(a.id, b.id));
+  const isMany = active.length > UNFOLDED;
+  const rows = active.map((pool, at) => {
     const { id, state, primary, next, preferred, standbys, parked, epoch, trouble, alone, jobs, program } = pool;
     const since = servedFor(pool, served);
     const lags = standbys.map(({ lagMs }) => lagMs).filter(isKnownLag);
@@ -200,7 +209,8 @@ function poolTable(served: Served, actions: string | null): Html {
         actions === null ? text : html`<a href="${actions}jobs?pool=${id}">${text}</a>`,
       ),
     ];
-    return html`<tr id="pool-${id}">
+    const isFolded = at >= UNFOLDED && rankOf(pool) === WELL;
+    return html`<tr id="pool-${id}" class="${isFolded ? "folded" : ""}" data-find="${id} ${primary}">
       <th scope="row"><bdi>${id}</bdi></th>
       <td>${markOf(STATES[state] ?? "unknown")} ${state}</td>
       <td>
@@ -219,7 +229,8 @@ function poolTable(served: Served, actions: string | null): Html {
   return html`<section aria-labelledby="h-pools">
     <div class="head">
       <h2 id="h-pools">Pools</h2>
-      <span class="soft"></span>
+      <span class="soft">${isMany ? `${active.length}, first those that need a look.` : null}</span>
+      ${isMany ? html`<input id="find" type="search" aria-label="Find a pool" placeholder="Find a pool, or its primary" hidden />` : null}
       ${
         actions === null
           ? null
@@ -228,6 +239,7 @@ function poolTable(served: Served, actions: string | null): Html {
       }
     </div>
     ${table({ pool: "", state: "", primary: "", next: "few", lag: "num few", waiting: "num", epoch: "num few", remarks: "few", "": "" }, rows, "pools")}
+    ${isMany ? html`<p class="fold"><button id="fold" hidden></button><span id="found" role="status"></span></p>` : null}
   </section>`;
 }
 

@@ -18,6 +18,8 @@ let isHeld = false;
 /** `null`: nobody wants one. Browsers allow sounds only after a click. */
 let sound = null;
 let nextAlarmMs = 0;
+/** Whether the list of many pools also shows all that are well. */
+let isUnfolded = false;
 
 async function refresh() {
   const response = await fetch(location.href, { signal: AbortSignal.timeout(STALE_MS) });
@@ -52,7 +54,32 @@ function dressed(main) {
     });
     command.append(copy);
   }
+  narrow(main);
   return main;
+}
+
+/** Of many pools, shows those that somebody searches for, or else the first ones. */
+function narrow(main) {
+  const [find, fold, found] = ["#find", "#fold", "#found"].map((id) => main.querySelector(id));
+  if (find === null) return;
+  const wanted = (document.querySelector("#find")?.value ?? "").trim().toLowerCase();
+  const rows = [...main.querySelectorAll("[data-find]")];
+  const folded = rows.filter((row) => row.matches(".folded"));
+  for (const row of rows)
+    row.hidden = wanted === "" ? !isUnfolded && folded.includes(row) : !row.dataset.find.includes(wanted);
+  find.hidden = false;
+  fold.hidden = wanted !== "" || folded.length === 0;
+  fold.textContent = isUnfolded ? "Show fewer" : `Show ${folded.length} more, all well`;
+  found.textContent = wanted === "" ? "" : `${rows.filter((row) => !row.hidden).length} of ${rows.length} pools`;
+}
+
+/** A link in the picture may lead to a pool that is folded, or that the search hides. */
+function unfold(target) {
+  const find = document.querySelector("#find");
+  if (find === null || target.closest("#fold, a.pool") === null) return;
+  isUnfolded = !isUnfolded || !target.matches("#fold");
+  find.value = "";
+  narrow(document);
 }
 
 /** Over plain HTTP from another machine the clipboard has only the old way. */
@@ -114,6 +141,9 @@ function hasSelection(main) {
 function show(now, then) {
   const known = controls(now);
   const focused = document.activeElement;
+  // The field itself stays, with its text and its cursor.
+  const find = now.querySelector("#find");
+  if (find !== null) then.querySelector("#find")?.replaceWith(find);
   now.replaceWith(then);
   for (const [name, control] of controls(then)) {
     const before = known.get(name);
@@ -129,7 +159,7 @@ function controls(main) {
     control.getAttribute("href") ??
     control.getAttribute("aria-label") ??
     control.textContent.replace(/\d+/g, "");
-  return new Map([...main.querySelectorAll("a, summary, button")].map((control) => [nameOf(control), control]));
+  return new Map([...main.querySelectorAll("a, summary, button, input")].map((control) => [nameOf(control), control]));
 }
 
 /** Says that the proxy is silent, because the page looks well otherwise. */
@@ -170,6 +200,8 @@ async function tellWho() {
 function follow() {
   // A hidden page follows slowly, so it may be old when somebody looks at it again.
   document.addEventListener("visibilitychange", () => void refresh().then(tellAge, () => undefined));
+  document.addEventListener("input", () => narrow(document));
+  document.addEventListener("click", ({ target }) => unfold(target));
   offerAlarm();
   new Worker(new URL("tick.js", TOP)).addEventListener("message", () => void tick());
   void tellWho().catch(() => undefined);
