@@ -8,6 +8,8 @@ const CALM_PAUSE_MS = 2000;
 /** Only the title of a hidden page is seen. */
 const HIDDEN_PAUSE_MS = 5000;
 const STALE_MS = 4000;
+/** Of the icon, while the proxy is silent. */
+const GREY = "85898f";
 /** While something is wrong. */
 const ALARM_GAP_MS = 10_000;
 /** Where the paths of the proxy begin, perhaps below a path of another site. */
@@ -170,7 +172,10 @@ function tellAge() {
   document.querySelector("#gone").hidden = !isStale;
   const age = isHeld ? "not renewed while text is selected" : "now";
   document.querySelector("#age").textContent = isStale ? `no answer for ${Math.round(silentMs / 1000)} s` : age;
-  if (isStale) document.title = `? ${document.title.replace(/^\S+ /, "")}`;
+  if (!isStale) return;
+  document.title = `? ${document.title.replace(/^\S+ /, "")}`;
+  const icon = document.querySelector("link[rel=icon]");
+  icon.href = icon.href.replace(/%23\w{6}/, `%23${GREY}`);
 }
 
 let isRefreshing = false;

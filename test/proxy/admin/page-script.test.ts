@@ -61,17 +61,21 @@ describe.skipIf(why !== null)(`an open page${why === null ? "" : ` (${why})`}`, 
   });
 
   const title = (): Promise<string> => page.title();
+  const iconColour = async (): Promise<string | undefined> =>
+    /%23(\w{6})/.exec((await page.locator("link[rel=icon]").getAttribute("href")) ?? "")?.[1];
 
-  test("keeps its title current while its tab is hidden, and reports when the proxy does not answer", async () => {
+  test("keeps title and icon current while its tab is hidden, and reports when the proxy does not answer", async () => {
     await page.evaluate("Object.defineProperty(document, 'hidden', { get: () => true })");
     cluster = "second";
     await until(async () => (await title()).endsWith("second"), { everyMs: 100 });
     expect(await title()).toMatch(/^✓ /);
     cluster = null;
     await until(async () => (await title()).startsWith("? "), { everyMs: 100 });
+    expect(await iconColour()).toBe("85898f");
     cluster = "third";
     await until(async () => (await title()).endsWith("third"), { everyMs: 100 });
     expect(await title()).toMatch(/^✓ /);
+    expect(await iconColour()).toBe("14764a");
   });
 
   test("does not replace text that the user has selected, and says so", async () => {
@@ -120,5 +124,6 @@ describe.skipIf(why !== null)(`an open page${why === null ? "" : ` (${why})`}`, 
     isBad = true;
     await until(async () => (await tones()) === 4, { everyMs: 100 });
     expect(await title()).toMatch(/^✕ /);
+    expect(await iconColour()).toBe("b3200f");
   });
 });
