@@ -213,12 +213,12 @@ function poolTable(served: Served, actions: string | null): Html {
     return html`<tr id="pool-${id}" class="${isFolded ? "folded" : ""}" data-find="${id} ${primary}">
       <th scope="row"><bdi>${id}</bdi></th>
       <td>${markOf(STATES[state] ?? "unknown")} ${state}</td>
-      <td>
+      <td class="name">
         <b>${primary ?? "–"}</b>
         ${since === null ? null : html`<span class="soft few">for ${since}</span>`}
         ${preferred === null || preferred === primary ? null : html`<span class="soft">(prefers ${preferred})</span>`}
       </td>
-      <td class="few">${next ?? "nobody"}</td>
+      <td class="few name">${next ?? "nobody"}</td>
       <td class="num few">${lags.length === 0 ? "–" : spanText(Math.max(...lags))}</td>
       <td class="num waits">${parked === 0 ? "0" : html`<b class="hot">${parked}</b>`}</td>
       <td class="num few">${epoch}</td>
