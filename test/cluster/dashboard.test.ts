@@ -369,6 +369,50 @@ describe.skipIf(why !== null).each(["mouse", "keyboard"] as const)(
         .waitFor();
     });
 
+    test.runIf(hand === "mouse")(
+      "filters all events, which include those before the start of all proxies",
+      async () => {
+        for (const proxy of nodes.proxies.keys()) await nodes.signal(proxy, "SIGKILL");
+        for (const proxy of nodes.proxies.keys()) nodes.start(proxy);
+        await nodes.served();
+        await signIn();
+        await page.goto(`${url}hotspare/operate/events`);
+        const listOf = async (label: string): Promise<string> => {
+          await page.getByLabel("Kind").selectOption({ label });
+          const source = await page.getByLabel("Kind").inputValue();
+          await use(page.getByRole("button", { name: "Search" }));
+          await page.waitForURL(({ searchParams }) => searchParams.get("source") === source);
+          return await page.locator(".log").innerText();
+        };
+        const [decided, takeovers] = [await listOf("what people decided"), await listOf("takeovers and large commits")];
+        expect(decided).toContain("a new fan");
+        expect(decided).not.toContain("takes over pool");
+        expect(takeovers).toContain("takes over pool main in epoch 1;");
+        expect(takeovers.split("\n").filter((line) => !line.includes("takes over pool"))).toEqual([]);
+      },
+    );
+
+    test.runIf(hand === "mouse")("keeps a person signed in who signs in and out at another cluster", async () => {
+      const other = await Nodes.make({ hosts: 2, proxies: 1 });
+      try {
+        other.startAll();
+        await other.served();
+        await signIn();
+        await page.goto((await other.command("dashboard")).trim());
+        const isSignedIn = async (site: string): Promise<boolean> => {
+          await page.goto(`${site}hotspare/operate/events`);
+          return (await headline()) === "What has happened";
+        };
+        const second = new URL("/", page.url()).href;
+        expect([await isSignedIn(url), await isSignedIn(second)]).toEqual([true, true]);
+        await page.goto(second);
+        await use(page.getByRole("link", { name: "sign out" }));
+        expect([await isSignedIn(url), await isSignedIn(second)]).toEqual([true, false]);
+      } finally {
+        await other.end();
+      }
+    });
+
     test("takes no order from another website that the signed-in person visits", async () => {
       await signIn();
       const before = await nodes.primary();

@@ -22,6 +22,7 @@ const NEEDS: Readonly<Record<string, string>> = {
   "install-page": "root, ip, sudo",
   "ordinary-clients": "curl, chromium",
   "own-certificates": "pebble",
+  "page-views": "chromium",
   "proxy-bench-run": "wrk, nginx, haproxy",
   systemd: "systemd, python3",
 };

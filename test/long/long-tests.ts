@@ -24,6 +24,8 @@ export const LONG_TESTS = {
     "test/proxy/relay/tls-crowd.test.ts",
     "test/proxy/workers/lives.test.ts",
   ],
+  /** Each page in each state, in a browser. */
+  pages: ["test/proxy/admin/page-views.test.ts"],
   /** A thousand random schemas and writes. */
   store: ["test/host/store/differential/many-seeds.test.ts"],
   /** Clusters that continue from data of the released program, and answer its commands. */

@@ -1,5 +1,6 @@
 /** The pages on which an operator acts. */
 import { formPage, planPage, refusalPage, runPage, signInPage } from "../../deploy/admin/action-page.ts";
+import { eventsPage } from "../../deploy/admin/events-page.ts";
 import { jobsPage } from "../../deploy/admin/jobs-page.ts";
 import { ACTIONS_PATH } from "../../deploy/admin/person.ts";
 import { operationAt } from "../../deploy/admin/operations.ts";
@@ -78,6 +79,11 @@ export const FORMS: Readonly<Record<string, () => string>> = {
       found: "Pool main is not served: host-a: refused; host-b: it is standby; host-c: it is standby",
       actions: ACTIONS_PATH,
     }),
+  events: () => {
+    const event = { atMs: NOW_MS, source: "vault", by: "host-a", type: "served", trouble: false, details: {} } as const;
+    const found = { events: [{ ...event, text: "host-a serves main in epoch 7" }], silent: [] };
+    return eventsPage({ found, find: "", source: "", troubles: false, path: "/" });
+  },
   "sign-in": () => signInPage({ config: "/etc/hotspare/hotspare.yaml", path: `${ACTIONS_PATH}sign-in`, problem: null }),
   refused: () => refusalPage("host-b could not take pool main over: it is 40 s behind."),
 };

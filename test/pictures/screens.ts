@@ -36,7 +36,7 @@ function sixtyPools(): ProxyStatus {
       ...pool,
       id: parsePoolId(`pool-${at + 1}`),
       primary: [A, B, C][at % 3] ?? A,
-      next: [B, C, A][at % 3] ?? B,
+      next: at === 49 ? null : ([B, C, A][at % 3] ?? B),
     })),
   );
   return { ...status, pools };
