@@ -231,6 +231,7 @@ describe.skipIf(why !== null).each(["mouse", "keyboard"] as const)(
       await put(page.getByLabel("Its address in the network of heartbeats"), `127.0.0.1:${control}`);
       await use(page.getByRole("button", { name: "Continue" }));
       await use(page.getByRole("button", { name: "Create the command" }));
+      await page.getByRole("heading", { name: /^Run this on/ }).waitFor();
       const [program, ...words] = (await page.locator(".cmd code").innerText()).trim().split(" ");
       expect(program).toBe("hotspare");
       const place = join(nodes.folder, "new-machine");
@@ -280,9 +281,12 @@ describe.skipIf(why !== null).each(["mouse", "keyboard"] as const)(
       const primary = (await nodes.primary()) ?? "";
       await nodes.signal(primary, "SIGKILL");
       await until(async () => ![null, primary].includes(await nodes.primary()));
+      const epoch = (await nodes.status()).pools[0]?.epoch;
       nodes.start(primary);
       await page.goto(url);
-      await use(page.getByRole("link", { name: /after the first sign of trouble$/ }).first());
+      const name = new RegExp(`serves main in epoch ${epoch}, .* after the first sign of trouble$`);
+      await use(page.getByRole("link", { name }));
+      await page.waitForURL(/takeover/);
       expect(await headline()).toMatch(/^host-\w took \w+ over in \d+ m?s\.$/);
       expect(await page.locator("main").innerText()).toContain("proxy-1");
     });
@@ -346,7 +350,7 @@ describe.skipIf(why !== null).each(["mouse", "keyboard"] as const)(
         await use(page.getByRole("button", { name: "Begin maintenance" }));
         await page.getByRole("heading", { name: "The maintenance has begun." }).waitFor();
         await use(page.getByRole("link", { name: "Back to the overview" }));
-        expect(page.url()).toBe(site);
+        await page.waitForURL(site);
         await nodes.command("maintenance", "off");
         await use(page.getByRole("link", { name: "sign out" }));
         await use(page.getByRole("link", { name: /aintenance…$/ }));
