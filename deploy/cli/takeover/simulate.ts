@@ -20,12 +20,9 @@ import {
 } from "../terminal/command.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { forecast, type PoolForecast } from "./forecast.ts";
 import { proxyAddressTexts, forecastText } from "./forecast-text.ts";
-import { forecastMembers, type MembersForecast } from "./members-forecast.ts";
-import { estimateTakeover, takeoverTimes } from "./takeover-times.ts";
+import { forecastLoss, readCluster, type LossForecast } from "./forecast-loss.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
 
 interface SimulateOptions extends CommandOptions, PoolOption {
@@ -67,10 +64,8 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
     throw new HotspareError("HS_POOL_UNSERVED", { pool: stopped.pool, reason: members.text ?? "" });
 }
 
-interface Forecasts {
-  readonly pools: readonly PoolForecast[];
+interface Forecasts extends LossForecast {
   readonly addresses: readonly AddressForecast[];
-  readonly members: MembersForecast;
 }
 
 async function ask(
@@ -79,28 +74,12 @@ async function ask(
   context: CommandContext,
 ): Promise<Forecasts> {
   return await withClient(config, context, async (client) => {
-    const [snapshot, times, refused, states] = await Promise.all([
-      client.snapshot(),
-      takeoverTimes(config, { host, clock: context.clock }),
-      Promise.all(config.proxies.map((proxy) => client.whyUnreachable(proxy))),
-      askMembers(config, context),
-    ]);
-    const members = forecastMembers(config, states, killed);
-    const living = config.proxies.filter((_, at) => refused[at] === null).map(({ id }) => id);
-    const left = living.filter((id) => !killed.has(id));
-    const pools = forecast({
-      config,
-      snapshot,
-      killed,
-      stops: members.stops,
-      livingProxies: new Set(living),
-      wallMs: context.clock.wallMs(),
-      takeover: (pool, successor) => times.get(pool) ?? estimateTakeover(snapshot, successor),
-    });
+    const cluster = await readCluster(client, await client.snapshot(), { host, context });
+    const left = [...cluster.livingProxies].filter((id) => !killed.has(id));
+    const kept = withoutOffline(left, cluster.snapshot.decisions);
     return {
-      pools,
-      members,
-      addresses: addressForecast(await presentAddresses(config, context), withoutOffline(left, snapshot.decisions)),
+      ...forecastLoss(cluster, killed),
+      addresses: addressForecast(await presentAddresses(config, context), kept),
     };
   });
 }
