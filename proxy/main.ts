@@ -36,6 +36,7 @@ import { addressHelperPath } from "./addresses/address-helper.ts";
 import { hardwareOf } from "./addresses/hardware-of.ts";
 import { hasConnections } from "./addresses/has-connections.ts";
 import { orderCertificate } from "./certificates/order-certificate.ts";
+import { DrillTimer, type DrillTimerOptions } from "./drills/drill-timer.ts";
 import type { AdminActions } from "./admin/admin.ts";
 import { logNoTemporaryFile } from "./admin/log-event.ts";
 import { temporarySpoolFiles } from "./relay/upstream/spool-file.ts";
@@ -54,6 +55,7 @@ import type { Env } from "../shared/config/env-substitution.ts";
 
 interface ProxyProcess {
   readonly actions: AdminActions;
+  readonly makeDrill: DrillTimerOptions["make"];
   readonly predecessor: Predecessor | null;
   /** Whether it is certain that the cluster is no copy of another one. */
   readonly isOriginal: boolean;
@@ -67,7 +69,7 @@ interface ProxyProcess {
 export async function runProxy(
   config: Config,
   id: NodeId,
-  { actions, predecessor, isOriginal }: ProxyProcess,
+  { actions, makeDrill, predecessor, isOriginal }: ProxyProcess,
 ): Promise<void> {
   collectInOneThread();
   const log = await processLog(id);
@@ -141,6 +143,8 @@ export async function runProxy(
   const { listen, admin } = proxy.addresses;
   const where = { listen: formatAddress(listen), admin: formatAddress(admin) };
   log.info({ event: "listening", ...where, pid: process.pid }, "the proxy listens");
+  const drills = new DrillTimer({ clock: systemClock, log, make: makeDrill, onEnd: proxy.publish });
+  drills.configure(config.drills);
   const reloader = new ConfigReloader({
     config,
     owner: { kind: "proxy", id },
@@ -148,7 +152,10 @@ export async function runProxy(
     clock: systemClock,
     log,
     effective: decided.effective,
-    apply: (status) => proxy.configure(status),
+    apply: (status) => {
+      proxy.configure(status);
+      drills.configure(status.config.drills);
+    },
   });
   decided.attach(reloader);
   reloader.start();
@@ -196,6 +203,7 @@ export async function runProxy(
   const told = isReplaced ? manager.silence() : manager.stopping();
   await Promise.all([told, reloader.stop(), decided.stop(), unwatchSecret(), unwatchTls()]);
   members.stop();
+  drills.stop();
   await proxy.stop();
   log.info({ event: "stopped" }, "the proxy has stopped");
   process.exit(0);

@@ -25,3 +25,8 @@ export function proxyRules(config: Config, self: NodeId): Rules {
     pools,
   };
 }
+
+/** Added to the time for two probes of the primary, which a standby's vote may take. */
+const VOTE_MARGIN_MS = 200;
+
+export const voteWaitMs = ({ health }: Pick<Config, "health">): number => 2 * health.timeoutMs + VOTE_MARGIN_MS;

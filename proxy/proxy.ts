@@ -43,12 +43,9 @@ import { openNotifier, type Notifier } from "./notify/notifier.ts";
 import { SelfMonitor } from "./self/self-monitor.ts";
 import { sendPromote, type TakeoverOrderOptions } from "./nodes/takeover-orders.ts";
 import { openTraffic, trafficSettings } from "./open-traffic.ts";
-import { proxyRules } from "./proxy-rules.ts";
+import { proxyRules, voteWaitMs } from "./proxy-rules.ts";
 import { WakeTimer } from "./wake-timer.ts";
 import { ErrorThrottle } from "../shared/runtime/error-throttle.ts";
-
-/** Added to the time for two probes of the primary, which a standby's vote may take. */
-const VOTE_MARGIN_MS = 200;
 
 /** @throws {HotspareError} HS_PORT_TAKEN, HS_CONFIG_INVALID, HS_USAGE (the configuration has no such proxy). */
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
@@ -187,6 +184,7 @@ class ProxyNode {
       // Probes the host as after a failed request.
       probe: (host) => void (this.#state.hosts.has(host) && this.#dispatch({ type: "trafficFailed", host })),
       revision: () => this.#state.decisions.revision,
+      metrics: () => this.#traffic.metrics(),
       certificate: (request) => this.#certificates?.answer(request) ?? { sealed: null },
     });
     this.#listeners = new NodeListeners({
@@ -229,6 +227,7 @@ class ProxyNode {
         addresses: { listen, admin, gossip },
         status: () => this.status(),
         configure: (status) => this.configure(status),
+        publish: (event) => this.#publish(event),
         lend: () => this.#traffic.lend(),
         withdraw: () => this.#withdraw(),
         resume: () => this.#resume(own),
@@ -374,7 +373,7 @@ class ProxyNode {
     return {
       transport: this.#transport,
       clock: this.#options.clock,
-      voteTimeoutMs: 2 * this.#config.health.timeoutMs + VOTE_MARGIN_MS,
+      voteTimeoutMs: voteWaitMs(this.#config),
       signal: this.#stopping.signal,
       onEvent: (event) => this.#dispatch(event),
     };

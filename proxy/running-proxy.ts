@@ -1,5 +1,6 @@
 /** The interface of a running proxy. */
 import type { ConfigStatus } from "../shared/live-config/config-status.ts";
+import type { ChangeEvent } from "./core/change-events.ts";
 import type { ProxyStatus } from "./status/proxy-status.ts";
 import type { LentListener } from "./relay/traffic.ts";
 import type { Address } from "../shared/net/address.ts";
@@ -10,6 +11,8 @@ export interface RunningProxy {
   readonly status: () => ProxyStatus;
   /** Applies another configuration without interrupting requests. Keys that need a restart must be unchanged. */
   readonly configure: (status: ConfigStatus) => void;
+  /** Logs and shows an event of another part of this process, and tells people of it. */
+  readonly publish: (event: ChangeEvent) => void;
   /** Returns copies of the listeners of its workers, for the process that replaces this one. The caller closes them. */
   readonly lend: () => Promise<readonly LentListener[]>;
   /** Leaves votes, orders, gossip and the admin listener to another process with the same id. Clients notice nothing. */

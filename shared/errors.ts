@@ -260,6 +260,8 @@ export const ERRORS = {
   HS_OPERATION_BUSY: row("{what} is busy: {first}. Try again when it has finished", 409, "retry", 69),
   HS_HANDOVER_REFUSED: row("Cannot hand over pool {pool}: {reason}", 409, "retry", 69),
   HS_PROMOTE_REFUSED: row("The order to take over was refused: {reason}", 409, "retry", 69),
+  HS_DRILL_UNSAFE: row("A drill is not safe now: {reason}", 409, "retry", 69),
+  HS_DRILL_FAILED: row("The drill failed: {reason}", 409, "final", 69),
 } as const satisfies Record<string, ErrorRow>;
 
 export type ErrorCode = keyof typeof ERRORS;

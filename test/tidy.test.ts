@@ -53,6 +53,7 @@ const WALL_CLOCK: Readonly<Record<string, string>> = {
   "deploy/admin/cluster-operations.ts": "when a maintenance ends, on which no safety rests",
   "deploy/admin/runs.ts": "when an operation began and ended, for people",
   "proxy/admin/admin.ts": "how long ago something happened, for people",
+  "proxy/drills/drill-timer.ts": "when a drill is due, which is safe at any time",
   "proxy/status/measure-day.ts": "the axis of a graph",
   "proxy/certificates/certificate-keeper.ts":
     "when a certificate is due, if neither the authority nor other nodes know better",

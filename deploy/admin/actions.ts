@@ -3,15 +3,18 @@
  * the same operations, and each operation runs on when its client goes away.
  */
 import type { PastOperation } from "../../proxy/admin/page/happenings.ts";
+import type { DueDrill } from "../../proxy/drills/drill-timer.ts";
 import { loadConfig } from "../../shared/config/load-config.ts";
 import { readSecret } from "../../shared/config/read-secret.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
+import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { KeyRing } from "../../shared/signature/key-ring.ts";
 import type { NodeRequest, Reply } from "../../shared/wire/transport/node-server.ts";
 import type { ClusterClient } from "../cli/cluster/cluster-client.ts";
 import type { Order } from "../cli/cluster/operation.ts";
 import { openCommandNetworks } from "../cli/cluster/command-networks.ts";
 import { withClient } from "../cli/cluster/with-client.ts";
+import { scheduledDrill } from "../cli/drill/drill.ts";
 import type { ReadEvents } from "../cli/events/cluster-event.ts";
 import { collectEvents } from "../cli/events/collect-events.ts";
 import type { CommandContext } from "../cli/terminal/command.ts";
@@ -92,6 +95,14 @@ export class Actions {
   async answer(request: NodeRequest): Promise<Reply | null> {
     const desk = this.#desk();
     return request.path.startsWith(API_PATH) ? await answerApi(request, desk) : await answerPerson(request, desk);
+  }
+
+  /** Makes a drill of the schedule in the name of this proxy, as `scheduledDrill` does. */
+  async drill(proxy: string, due: DueDrill): Promise<EndedDrill | null> {
+    const context = this.#contextOf(proxy, () => undefined);
+    return await withClient(this.#desk().config, context, async (client) =>
+      scheduledDrill({ client, snapshot: await client.snapshot(), subject: "", options: { reason: "" }, context }, due),
+    );
   }
 
   #desk(): Desk {

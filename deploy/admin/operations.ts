@@ -1,4 +1,5 @@
 /** All operations of the page and the admin API. The path of each consists of the words of its command. */
+import { drill } from "../cli/drill/drill.ts";
 import { maintenanceOff, maintenanceOn } from "../cli/node/maintenance.ts";
 import { nodeOffline } from "../cli/node/node-offline.ts";
 import { nodeOnline } from "../cli/node/node-online.ts";
@@ -20,6 +21,7 @@ import type { PageOperation } from "./operation.ts";
 const OPERATIONS: Readonly<Record<string, PageOperation>> = {
   switchover,
   failover,
+  drill: { ...drill, home: () => "drills" },
   checkpoint,
   invite,
   restore: downloadCopy,

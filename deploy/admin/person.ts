@@ -7,10 +7,12 @@ import type { IncomingMessage } from "node:http";
 import { isHotspareError, type HotspareError } from "../../shared/errors.ts";
 import { json, type NodeRequest, type Reply } from "../../shared/wire/transport/node-server.ts";
 import { choosePool } from "../cli/cluster/choose-pool.ts";
+import { readDrills } from "../cli/drill/drills.ts";
 import { failedJobs, readJobs } from "../cli/jobs/pool-jobs.ts";
 import { requireOperator, type Access } from "./access.ts";
 import type { Asked, Desk } from "./actions.ts";
 import { CHOOSE, formPage, impossiblePage, lostPage, planPage, refusalPage, runPage } from "./action-page.ts";
+import { drillsPage } from "./drills-page.ts";
 import { eventsPage } from "./events-page.ts";
 import { jobsPage, type ShownJobs } from "./jobs-page.ts";
 import { missingField, type Fields, type PageOperation } from "./operation.ts";
@@ -38,6 +40,7 @@ const FILES = "file/";
 const WHO = "who";
 const JOBS = "jobs";
 const EVENTS = "events";
+const DRILLS = "drills";
 /** Hidden fields of the forms, besides those of the operation. */
 const GUARD = "hotspare-guard";
 const ONCE = "hotspare-once";
@@ -53,13 +56,14 @@ export async function answerPerson(asked: NodeRequest, desk: Desk): Promise<Repl
   if (path === SIGN_OUT || path === OLD_SIGN_OUT) return signOut(path, desk);
   if (name === WHO) return tellWho(request, desk);
   const operation = operationAt(name);
-  if (operation === null && !name.startsWith(RUNS) && !name.startsWith(FILES) && name !== JOBS && name !== EVENTS)
+  if (operation === null && !name.startsWith(RUNS) && !name.startsWith(FILES) && ![JOBS, EVENTS, DRILLS].includes(name))
     return page(404, refusalPage("There is no such page."));
   const signedIn = sessionOf(request, desk);
   if (signedIn === null) return askToSignIn(desk, null);
   const { access: session, cookie } = signedIn;
   if (name === JOBS) return await showJobs(fieldsIn(query), session, desk);
   if (name === EVENTS) return await showEvents(path, fieldsIn(query), session, desk);
+  if (name === DRILLS) return await showDrills(session, desk);
   if (name.startsWith(FILES)) return fileOf(desk.runs.find(name.slice(FILES.length)), session) ?? page(404, lostPage());
   if (operation === null) return showRun(name.slice(RUNS.length), fieldsIn(query), desk);
   const visit: Visit = { path, name, operation, session, guard: guardOf(cookie) };
@@ -181,6 +185,17 @@ async function showEvents(path: string, fields: Fields, { by }: Access, desk: De
   const found = await desk.events(by);
   const [find, troubles] = [fields.get("find") ?? "", fields.get("troubles") === "1"];
   return page(200, eventsPage({ found, find, source: fields.get("source") ?? "", troubles, path }));
+}
+
+async function showDrills({ by, role }: Access, desk: Desk): Promise<Reply> {
+  try {
+    const known = await desk.look(by, readDrills);
+    const form = role === "operate" ? `${ACTIONS_PATH}drill` : null;
+    return page(200, drillsPage({ cluster: desk.config.cluster, known, nowMs: desk.nowMs, form }));
+  } catch (error) {
+    if (!isHotspareError(error)) throw error;
+    return page(error.status, impossiblePage("Drills", error.message));
+  }
 }
 
 /** Without a primary the page stays, and says that it knows nothing. */

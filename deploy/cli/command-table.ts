@@ -78,6 +78,16 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import("./takeover/failover.ts")).failoverCommand,
   },
   {
+    name: "drill",
+    summary: "make a failover on purpose, if that is safe, and measure it",
+    load: async () => (await import("./drill/drill.ts")).drillCommand,
+  },
+  {
+    name: "drills",
+    summary: "show the last twelve drills",
+    load: async () => (await import("./drill/drills.ts")).drillsCommand,
+  },
+  {
     name: "pool",
     summary: "show pools, move them, add, export and attach them",
     load: async () => (await import("./pool/pool.ts")).poolCommand,

@@ -81,6 +81,8 @@ const handlersOf = ({ pools, operations, statusFile, configStatus }: MessageTarg
   decide: async (request, from) => await operations().decide(request, from),
   revisions: async (request, from) => await operations().revisions(request, from),
   enrol: async (request, from) => await operations().enrol(request, from),
+  drills: async (request, from) => await operations().drills(request, from),
+  "stand-still": async (request, from) => await operations()["stand-still"](request, from),
   configuration: () => Promise.resolve(configurationAnswer(configStatus())),
 });
 
@@ -102,4 +104,4 @@ export type PoolHandlers = {
   readonly [Name in PoolMessage]: (request: Request<Name>, from: NodeId) => Promise<Answer<Name>>;
 };
 
-export type OperationHandlers = Pick<ControlHandlers, "decide" | "revisions" | "enrol">;
+export type OperationHandlers = Pick<ControlHandlers, "decide" | "revisions" | "enrol" | "drills" | "stand-still">;

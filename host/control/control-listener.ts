@@ -20,6 +20,7 @@ import { probe, PROBES } from "./health-endpoints.ts";
 import type { ControlState } from "./control-state.ts";
 import type { InvitationRegistry } from "./invitation-registry.ts";
 import type { MainThreadClient } from "./main-thread-client.ts";
+import { standStillSoon } from "./stand-still.ts";
 
 export interface ControlListenerOptions {
   readonly identity: HostIdentity;
@@ -161,5 +162,11 @@ function handlers(options: ControlListenerOptions): Required<Omit<MessageHandler
     configuration: (body, from) => main.forward("configuration", { body, from, waitMs: CONFIGURATION_WAIT_MS }),
     "finish-upgrade": (body, from) => main.forward("finish-upgrade", { body, from, waitMs: FINISH_WAIT_MS }),
     work: (body, from) => main.forward("work", { body, from, waitMs: WORK_MS }),
+    drills: (body, from) => main.forward("drills", { body, from, waitMs: OPERATION_WAIT_MS }),
+    "stand-still": async (body, from) => {
+      const answer = await main.forward("stand-still", { body, from, waitMs: CONFIGURATION_WAIT_MS });
+      standStillSoon(clock, body.forMs);
+      return answer;
+    },
   };
 }

@@ -36,6 +36,8 @@ export const MAIN_THREAD_MESSAGES = [
   "configuration",
   "finish-upgrade",
   "work",
+  "drills",
+  "stand-still",
 ] as const;
 export type MainThreadMessage = (typeof MAIN_THREAD_MESSAGES)[number];
 

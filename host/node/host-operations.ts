@@ -1,5 +1,5 @@
 /**
- * Handles operators' messages about a whole host: decide, list the decisions, enrol again. Reads the decisions before
+ * Handles operators' messages about a whole host: decide, list the decisions, enrol again, drills. Reads the decisions before
  * any pool begins, and passes them to all parts of the host.
  */
 import { sleep, type Clock } from "../../shared/clock.ts";
@@ -8,9 +8,11 @@ import type { NodeId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Random } from "../../shared/random.ts";
 import { exclusionReason, type Decisions } from "../../shared/formats/revisions/decisions.ts";
+import { DrillLog } from "../../shared/formats/drills/drill-log.ts";
 import { RevisionLog } from "../../shared/formats/revisions/revision-log.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { Control } from "../control/control.ts";
+import { standStillSoon } from "../control/stand-still.ts";
 import { DecisionLog } from "./decision-log.ts";
 import type { PoolScheduler } from "../runtime/pool-scheduler.ts";
 import type { OperationHandlers } from "../control/control-handlers.ts";
@@ -90,6 +92,20 @@ export class Operations implements OperationHandlers {
     if (reason !== null) throw new HotspareError("HS_DECISION_REFUSED", { reason: `${self} was ${reason}` });
     await scheduler.enrol();
     return { pools: [...scheduler.reports(clock.monotonicMs())] };
+  };
+
+  readonly drills: OperationHandlers["drills"] = async ({ begin, end }) => {
+    const log = new DrillLog(this.#options.vault);
+    if (end === undefined) return { drills: [...(await (begin === undefined ? log.newest() : log.begin(begin)))] };
+    const { number, ...result } = end;
+    return { drills: [...(await log.end(number, result))] };
+  };
+
+  readonly "stand-still": OperationHandlers["stand-still"] = async ({ forMs, cause }) => {
+    const { clock, log } = this.#options;
+    log.info({ forMs, cause }, "this host stands still for a drill");
+    standStillSoon(clock, forMs);
+    return {};
   };
 
   /** The decisions that this host has read last. */

@@ -58,6 +58,7 @@ interface StepDownRules extends Pick<HandoverOrder, "force" | "isStuck"> {
 
 type Handed = Omit<Answer<"handover">, "hosts">;
 
+export const NONE_ELIGIBLE = "no host is eligible";
 /** Maximum delay by all hooks together: an operator or a supervisor waits for the end. */
 export const HOOKS_MS = 30_000;
 const HOOKS_AT_STOP_MS = 10_000;
@@ -185,7 +186,7 @@ export class Handover {
       return named.unfit === null ? [named] : refuse(`${to}: ${named.unfit}`);
     }
     const reasons = ranked.map(({ host, unfit }) => `${host}: ${unfit}`).join("; ");
-    return fit.length > 0 ? fit : refuse(`no host is eligible: ${reasons || "there is no other host"}`);
+    return fit.length > 0 ? fit : refuse(`${NONE_ELIGIBLE}: ${reasons || "there is no other host"}`);
   }
 
   #predict([best]: readonly Candidate[]): Handed {

@@ -20,6 +20,9 @@ export function logNotice(
 export const logNoHeartbeat = (log: Log, reason: string): void =>
   log.warn({ event: "heartbeat", reason }, "the service that watches this site could not be called");
 
+export const logNoDrill = (log: Log, reason: string): void =>
+  log.warn({ event: "no-drill", reason }, "the drill that is due cannot begin");
+
 export const logCertificate = (log: Log, about: { name: string; from: string; until: string }): void =>
   log.info({ event: "certificate", ...about }, "the proxy has a new certificate");
 

@@ -1,5 +1,6 @@
 /** Describes what changed and why, for the log, for metrics and for people who ask later. Pure. */
 import type { NodeId, PoolId } from "../../shared/ids.ts";
+import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { poolDecisions, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import type { LargeCommit } from "../../shared/wire/large-commit.ts";
 import type { VoteMessage } from "../../shared/wire/messages.ts";
@@ -39,6 +40,8 @@ export type ChangeEvent =
   | { readonly type: "attention"; readonly headline: string; readonly detail: string; readonly isOver: boolean }
   /** A commit changed much more than usual. It was made at `atMs`, perhaps before this proxy started. */
   | ({ readonly type: "large-commit"; readonly pool: PoolId } & LargeCommit)
+  /** This proxy has made a drill of the schedule, or left it out. */
+  | { readonly type: "drill"; readonly drill: EndedDrill }
   /** A host cannot write to the vault any more, or can again. */
   | { readonly type: "vault"; readonly host: NodeId; readonly writes: boolean }
   | {

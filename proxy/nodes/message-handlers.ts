@@ -1,9 +1,11 @@
 /** Answers the messages of other nodes and of operators' commands to a proxy. */
+import type { Registry } from "prom-client";
 import { configurationAnswer } from "../../shared/live-config/configuration-answer.ts";
 import type { ConfigStatus } from "../../shared/live-config/config-status.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { REVISION_FORMATS } from "../../shared/formats/revisions/revision.ts";
 import type { Answer, Request } from "../../shared/wire/messages.ts";
+import { sumOf } from "../status/measure-day.ts";
 import type { MessageParts } from "./gossip-listener.ts";
 import type { Gossiper } from "./gossip-exchange.ts";
 
@@ -14,6 +16,8 @@ export interface MessageHandlersOptions {
   readonly probe: (host: NodeId) => void;
   /** Returns the newest operators' decisions that this proxy knows. */
   readonly revision: () => number;
+  /** Returns the metrics of all processes that carry requests. */
+  readonly metrics: () => Promise<Registry>;
   /** Returns a certificate for another proxy. */
   readonly certificate: (request: Request<"certificate">) => Answer<"certificate">;
 }
@@ -23,15 +27,25 @@ export function messageHandlers({
   configStatus,
   probe,
   revision,
+  metrics,
   certificate,
 }: MessageHandlersOptions): MessageParts["handlers"] {
   return {
     gossip: (request, from, receivedMs) => gossiper.answer(request, from, receivedMs),
     configuration: () => Promise.resolve(configurationAnswer(configStatus())),
     certificate: (request) => Promise.resolve(certificate(request)),
-    look: async ({ host }) => {
+    look: async ({ host, asksRequests }) => {
       probe(host as NodeId);
-      return { revision: revision(), formats: { revisions: REVISION_FORMATS } };
+      const counted = asksRequests && { requests: await requestsIn(await metrics()) };
+      return { revision: revision(), formats: { revisions: REVISION_FORMATS }, ...counted };
     },
+  };
+}
+
+/** An error of the application, and a client that leaves, are no failure of the cluster. */
+async function requestsIn(register: Registry): Promise<NonNullable<Answer<"look">["requests"]>> {
+  return {
+    answered: await sumOf(register, "hotspare_proxy_requests_total"),
+    failed: await sumOf(register, "hotspare_proxy_failures_total", ({ code }) => code !== "client-gone"),
   };
 }

@@ -1,9 +1,11 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
+import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { findings } from "../admin/page/findings.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import { causeText } from "../status/cause-text.ts";
+import { drillText } from "../status/drill-text.ts";
 import { spanText } from "../status/time-text.ts";
 
 type Served = Extract<ChangeEvent, { readonly type: "served" }>;
@@ -46,3 +48,12 @@ export function takeoverNotice(event: Served, before: string | undefined): Notic
     lastsMs: 0,
   };
 }
+
+/** People learn the result of each drill: one that is left out again and again proves nothing. */
+export const drillNotice = (drill: EndedDrill): Notice => ({
+  about: `drill ${drill.id}`,
+  ...drillText(drill),
+  steps: [],
+  isBad: false,
+  lastsMs: 0,
+});

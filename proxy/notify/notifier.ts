@@ -24,10 +24,11 @@ import {
   type NoticeBoard,
   type NoticeMessage,
 } from "../core/notices/notice-board.ts";
+import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import type { CallHeartbeat } from "./call-heartbeat.ts";
 import { noticeText } from "./notice-text.ts";
-import { noticesOf, takeoverNotice } from "./notices-of.ts";
+import { drillNotice, noticesOf, takeoverNotice } from "./notices-of.ts";
 import { nameOf, placeOf, type SendNotice } from "./send-notice.ts";
 
 /** How it reaches people. */
@@ -88,10 +89,15 @@ export class Notifier {
   }
 
   hear(event: ChangeEvent): void {
+    if (event.type === "drill") return this.#tell(drillNotice(event.drill));
     if (event.type !== "served") return;
     const notice = takeoverNotice(event, this.#served.get(event.pool));
     this.#served.set(event.pool, event.host);
-    if (notice === null || !this.#isOn || this.#options.status().maintenance !== null) return;
+    if (notice !== null) this.#tell(notice);
+  }
+
+  #tell(notice: Notice): void {
+    if (!this.#isOn || this.#options.status().maintenance !== null) return;
     this.#board = happened(this.#board, notice, [...this.#places().keys()], this.#nowMs);
   }
 

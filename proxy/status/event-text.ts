@@ -4,6 +4,7 @@ import { largeCommitText } from "../../shared/wire/large-commit.ts";
 import type { AddressEvent } from "../core/addresses/address-events.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import { causeText } from "./cause-text.ts";
+import { drillText } from "./drill-text.ts";
 import { spanText } from "./time-text.ts";
 
 export interface EventText {
@@ -66,6 +67,10 @@ export function eventText(event: ChangeEvent): EventText {
       return event.isOver ? told("ok", `over: ${event.headline}`) : told("warn", `${event.headline} ${event.detail}`);
     case "large-commit":
       return told("ok", `${event.pool}: ${largeCommitText(event)}`);
+    case "drill": {
+      const { headline, detail } = drillText(event.drill);
+      return told(event.drill.end.outcome === "passed" ? "ok" : "warn", `${headline} ${detail}`);
+    }
     case "vault":
       return event.writes
         ? told("ok", `${event.host} can write to the vault again`)

@@ -46,7 +46,7 @@ async function measure(register: Registry, { clock, status, onStatus }: MeasureO
 
 type Labels = Readonly<Partial<Record<string, string | number>>>;
 
-async function sumOf(register: Registry, name: string, counts: (labels: Labels) => boolean = () => true) {
+export async function sumOf(register: Registry, name: string, counts: (labels: Labels) => boolean = () => true) {
   const found = await register.getSingleMetric(name)?.get();
   return found?.values.reduce((sum, { value, labels }) => sum + (counts(labels) ? value : 0), 0) ?? 0;
 }

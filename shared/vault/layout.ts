@@ -42,6 +42,10 @@ export const refusedHostName = (host: NodeId): VaultName => `hosts/${host}.refus
 
 export const revisionName = (number: number): VaultName => `${revisionsFolder}/${pad(number)}` as VaultName;
 
+export const drillsFolder = "drills" as VaultFolder;
+export const drillName = (number: number): VaultName => `${drillsFolder}/${pad(number)}` as VaultName;
+export const drillEndName = (number: number): VaultName => `${drillName(number)}-end` as VaultName;
+
 /** A list of the disks that vote, for a vault on the disks of members. */
 export const memberConfigurationName = (number: number): VaultName => `members/${pad(number)}` as VaultName;
 

@@ -24,6 +24,8 @@ import {
   ConfigurationRequest,
   DecideAnswer,
   DecideRequest,
+  DrillsAnswer,
+  DrillsRequest,
   EnrolAnswer,
   EnrolRequest,
   FinishUpgradeAnswer,
@@ -34,6 +36,8 @@ import {
   LookRequest,
   RevisionsAnswer,
   RevisionsRequest,
+  StandStillAnswer,
+  StandStillRequest,
 } from "./operation-messages.ts";
 import { PoolChanges } from "./pool-changes.ts";
 import { FenceMessage, HostReport } from "./reports.ts";
@@ -260,6 +264,8 @@ export const MESSAGES = {
   join: { request: JoinRequest, answer: JoinAnswer, changes: true },
   look: { request: LookRequest, answer: LookAnswer, changes: false },
   work: { request: WorkRequest, answer: WorkAnswer, changes: true },
+  drills: { request: DrillsRequest, answer: DrillsAnswer, changes: true },
+  "stand-still": { request: StandStillRequest, answer: StandStillAnswer, changes: true },
 } as const;
 
 export type MessageName = keyof typeof MESSAGES;

@@ -1,5 +1,6 @@
 /** The messages of operators' commands to nodes, and between nodes on their behalf. */
 import { Type, type Static } from "typebox";
+import { Drill, DrillBegin, DrillEnd, SHOWN_DRILLS } from "../formats/drills/drill.ts";
 import { DecisionChange, Decisions } from "../formats/revisions/decisions.ts";
 import { Revision } from "../formats/revisions/revision.ts";
 import { Count, Hex128, Id, Millis, orNull, Text, Version, VersionRange } from "./message-fields.ts";
@@ -56,8 +57,10 @@ export const EnrolRequest = Type.Object({ bootId: Hex128 });
 export const EnrolAnswer = Type.Object({ pools: Type.Array(PoolReport, { maxItems: 1024 }) });
 
 /** Any node to a proxy: something has changed at that host, probe it now. A hint. */
-export const LookRequest = Type.Object({ host: Id });
+export const LookRequest = Type.Object({ host: Id, asksRequests: Type.Optional(Type.Literal(true)) });
 export const LookAnswer = Type.Object({
+  /** With `asksRequests`: the requests since the start of this process. Absent: the proxy is older than this field. */
+  requests: Type.Optional(Type.Object({ answered: Count, failed: Count })),
   /** The newest revision that the proxy knows; 0: none. */
   revision: Type.Optional(Count),
   /** The revision versions that it can read; absent: only the first. */
@@ -81,5 +84,23 @@ export const ConfigurationAnswer = Type.Object({
 export const FinishUpgradeRequest = Type.Object({ pool: Id, dryRun: Type.Boolean() });
 /** The previous version and the new one; `slot` is that of the `format` record, 0 if none was written. */
 export const FinishUpgradeAnswer = Type.Object({ from: Version, to: Version, raised: Type.Boolean(), slot: Count });
+
+/** Command line or proxy to any host: note in the vault that a drill begins or has ended, if any, and return the last ones. */
+export const DrillsRequest = Type.Object({
+  begin: Type.Optional(DrillBegin),
+  end: Type.Optional(Type.Object({ number: Count, ...DrillEnd.properties })),
+});
+export const DrillsAnswer = Type.Object({ drills: Type.Array(Drill, { maxItems: SHOWN_DRILLS }) });
+
+/** The watchdog of the shipped units ends a host that is silent for longer. */
+const MAX_STILL_MS = 10_000;
+
+/** Command line or proxy to a host, for an unplanned drill: answer nobody for so long. */
+export const StandStillRequest = Type.Object({
+  bootId: Hex128,
+  forMs: Type.Integer({ minimum: 0, maximum: MAX_STILL_MS }),
+  cause: Text,
+});
+export const StandStillAnswer = Type.Object({});
 
 export type HostEligibility = Static<typeof HostEligibility>;

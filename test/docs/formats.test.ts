@@ -25,6 +25,8 @@ import {
   checkpointManifestName,
   clusterFileName,
   contentName,
+  drillEndName,
+  drillName,
   hostStatusFileName,
   largeCommitName,
   probeName,
@@ -181,6 +183,8 @@ describe("the table of the vault", () => {
     const made = [
       clusterFileName,
       revisionName(9),
+      drillName(3),
+      drillEndName(3),
       hostStatusFileName(host),
       probeName(host),
       refusedHostName(host),

@@ -97,6 +97,7 @@ export async function configOf(hosts: readonly FakeHost[]): Promise<Config> {
     hooks: [],
     notify: [],
     heartbeat: null,
+    drills: { every: null, zone: "UTC", kind: "planned" },
     tokens: [],
     operators: [],
     failback: "manual",

@@ -10,6 +10,7 @@ import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { FIRST_FORMATS } from "../../../shared/formats/journal/record-versions.ts";
 import type { Revision } from "../../../shared/formats/revisions/revision.ts";
 import {
+  exclusionReason,
   newerDecisions,
   NO_DECISIONS,
   type DecisionChange,
@@ -96,9 +97,9 @@ export class ClusterClient {
   }
 
   /** Asks all hosts for their state: first those in the file, then any others that they report. Never throws. */
-  async snapshot(): Promise<ClusterSnapshot> {
-    const known = await this.#askHosts(this.#file.hosts);
-    const others = this.config.hosts.filter(({ id }) => !known.some(({ host }) => host.id === id));
+  async snapshot({ without }: { readonly without?: NodeId } = {}): Promise<ClusterSnapshot> {
+    const known = await this.#askHosts(this.#file.hosts.filter(({ id }) => id !== without));
+    const others = this.config.hosts.filter(({ id }) => id !== without && !known.some(({ host }) => host.id === id));
     return { hosts: [...known, ...(await this.#askHosts(others))], decisions: this.#decisions };
   }
 
@@ -126,18 +127,22 @@ export class ClusterClient {
    * Writes the next revision through any reachable host; `base` is the revision on which the decision was based.
    * @throws {HotspareError} HS_DECISION_REFUSED, HS_DECISION_CONFLICT, HS_UNREACHABLE if no host can write it.
    */
-  async decide(
-    change: DecisionChange,
-    reason: string,
-    { hosts, decisions }: ClusterSnapshot,
-  ): Promise<Answer<"decide">> {
-    const body = { base: decisions.revision, change, by: this.by, reason };
+  async decide(change: DecisionChange, reason: string, snapshot: ClusterSnapshot): Promise<Answer<"decide">> {
+    return await this.sendToAny("decide", { base: snapshot.decisions.revision, change, by: this.by, reason }, snapshot);
+  }
+
+  /** Sends a message about the vault to the first host that reaches it. @throws {HotspareError} as `send` */
+  async sendToAny<Name extends "decide" | "drills">(
+    name: Name,
+    body: Request<Name>,
+    { hosts }: ClusterSnapshot,
+  ): Promise<Answer<Name>> {
     const living = hosts.filter(({ report }) => report !== null);
     const ordered = living.toSorted((a, b) => Number(b.report?.probe.ok) - Number(a.report?.probe.ok));
     let last: unknown = unreachableError(hosts);
     for (const { host } of ordered) {
       try {
-        return await this.send("decide", { id: host.id, address: host.control }, body, DECIDE_MS);
+        return await this.send(name, { id: host.id, address: host.control }, body, DECIDE_MS);
       } catch (error) {
         // Tries another host only if this one cannot reach the vault or has just stopped. All hosts would refuse the
         // same decision.
@@ -181,6 +186,16 @@ export class ClusterClient {
     return new Map(await Promise.all(asked));
   }
 
+  /** Returns what each proxy that takes part has counted since its start; `null`: it does not say. Never throws. */
+  async requestCounts(): Promise<ReadonlyMap<NodeId, NonNullable<Answer<"look">["requests"]> | null>> {
+    const proxies = this.config.proxies.filter(({ id }) => exclusionReason(this.#decisions, id) === null);
+    const asked = proxies.map(async (proxy) => {
+      const result = await this.#askProxy(proxy, { asksRequests: true });
+      return [proxy.id, (result.type === "answer" && result.answer.requests) || null] as const;
+    });
+    return new Map(await Promise.all(asked));
+  }
+
   /** Returns the last revisions, oldest first, from any host; empty if no host answers. */
   async revisions({ hosts }: ClusterSnapshot): Promise<readonly Revision[]> {
     for (const { host, report } of hosts) {
@@ -201,10 +216,18 @@ export class ClusterClient {
     return clockReason(node, result.reason) ?? result.reason;
   }
 
-  async #askProxy({ id: to, gossip: address }: Pick<ProxyConfig, "id" | "gossip">): Promise<ProxyReply> {
+  async #askProxy(
+    { id: to, gossip: address }: Pick<ProxyConfig, "id" | "gossip">,
+    more: Omit<Request<"look">, "host"> = {},
+  ): Promise<ProxyReply> {
     const [host] = this.config.hosts;
     if (host === undefined) return { type: "nobody", reason: "there is no host to name" };
-    return await this.#client.send("look", { to, address, body: { host: host.id }, timeoutMs: STATUS_TIMEOUT_MS });
+    return await this.#client.send("look", {
+      to,
+      address,
+      body: { host: host.id, ...more },
+      timeoutMs: STATUS_TIMEOUT_MS,
+    });
   }
 
   #askHosts(hosts: readonly HostConfig[]): Promise<readonly HostReply[]> {

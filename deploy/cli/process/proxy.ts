@@ -7,6 +7,7 @@ import { takePredecessor } from "../../../proxy/successor/predecessor.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 import type { AdminActions } from "../../../proxy/admin/admin.ts";
+import type { DrillTimerOptions } from "../../../proxy/drills/drill-timer.ts";
 import type { Actions } from "../../admin/actions.ts";
 import { commandLine } from "../terminal/command-line.ts";
 import { nodeConfig } from "./node-config.ts";
@@ -40,12 +41,13 @@ export function proxyCommand(command: Command, context: CommandContext): void {
             ? commandLine("hotspare", kind, "--id", node, "--config", resolve(config))
             : `systemctl restart hotspare-${kind}@${node}`,
       };
+      const makeDrill: DrillTimerOptions["make"] = async (due) => await (await (loading ??= load())).drill(id, due);
       const predecessor = takePredecessor(context.env, process);
       try {
         const own = await nodeConfig(config, context);
         // The predecessor has looked.
         const isOriginal = predecessor !== null || (await awaitOwnVault(own, context));
-        await runProxy(own, parseNodeId(id), { actions, predecessor, isOriginal });
+        await runProxy(own, parseNodeId(id), { actions, makeDrill, predecessor, isOriginal });
       } catch (error) {
         await predecessor?.fail(reasonOf(error));
         throw error;

@@ -19,7 +19,11 @@ const LOOK_MS = 100;
 const QUIET_MS = 300_000;
 
 /** @param term in which the host has taken the pool over. */
-export async function awaitProgram(link: ClusterClient, pool: PoolId, term: Term): Promise<FirstAnswer> {
+export async function awaitProgram(
+  link: Pick<ClusterClient, "clock" | "config" | "snapshot">,
+  pool: PoolId,
+  term: Term,
+): Promise<FirstAnswer> {
   const { clock, config } = link;
   const { run = null, park } = config.pools.find(({ id }) => id === pool) ?? {};
   if (run === null || park === undefined) return { waitedMs: 0, failure: null };

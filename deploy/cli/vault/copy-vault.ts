@@ -16,6 +16,7 @@
 import type { Clock } from "../../../shared/clock.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { randomId, type PoolId, type RecordId, type Sha256 } from "../../../shared/ids.ts";
+import { copyDrills } from "../../../shared/formats/drills/drill-log.ts";
 import type { EncodedRelease } from "../../../shared/formats/journal/record.ts";
 import type { Slot } from "../../../shared/position.ts";
 import type { Random } from "../../../shared/random.ts";
@@ -83,6 +84,7 @@ export async function copyVault(options: CopyVaultOptions): Promise<readonly Tra
       await transferFrom({ pool, to, progress, signal, dryRun }, sourceOf(from, pool), from.identity.cluster),
     );
   }
+  if (!dryRun) await copyDrills(from.vault, to.vault);
   if (revisions !== null) await unseal(options, revisions);
   return copied;
 }

@@ -151,7 +151,7 @@ const STATES: Readonly<Record<string, Mark>> = {
 };
 
 const clusterLinks = ({ maintenance }: ProxyStatus, actions: string): Html =>
-  html`<a class="btn" href="${actions}invite">+ Join a machine…</a> ${
+  html`<a class="btn" href="${actions}drills">Drills</a> <a class="btn" href="${actions}invite">+ Join a machine…</a> ${
       maintenance === null
         ? html`<a class="btn" href="${actions}maintenance/on">Maintenance…</a>`
         : html`<a class="btn" href="${actions}maintenance/off">End maintenance…</a>`

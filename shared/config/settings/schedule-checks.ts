@@ -1,4 +1,5 @@
 /** Checks of a scheduled request: when, in which time zone, and to which path. Errors say what to write in the place of it. */
+import { cronOfWords } from "./schedules/calendar-words.ts";
 import { isZone, nextRunMs } from "./schedules/schedule.ts";
 import type { Check } from "./checks.ts";
 
@@ -25,6 +26,13 @@ export const cronLine: Check<string> = {
     const line = lineOf(raw.trim().toLowerCase());
     return line === null ? null : `the five fields of cron, here "${line}"`;
   },
+};
+
+/** Its value is the line of cron. */
+export const calendarLine: Check<string> = {
+  accepted:
+    'a day and a time, such as "first Tuesday 10:00", "last Friday 9:30" or "Monday 10:00", or five fields of cron',
+  parse: (raw) => (typeof raw === "string" ? cronLine.parse(cronOfWords(raw) ?? raw) : undefined),
 };
 
 export const timeZone: Check<string> = {

@@ -27,6 +27,7 @@ import { TLS_SETTINGS } from "./tls-settings.ts";
 import { ACME_SETTINGS } from "./acme-settings.ts";
 import { ADDRESS_SETTINGS, POOL_ADDRESS_SETTINGS } from "./address-settings.ts";
 import { BACKUP_SETTINGS } from "./backup-settings.ts";
+import { DRILL_SETTINGS } from "./drill-settings.ts";
 import { HOOK_SETTINGS } from "./hook-settings.ts";
 import { NOTIFY_SETTINGS } from "./notify-settings.ts";
 import { OPERATOR_SETTINGS } from "./operator-settings.ts";
@@ -216,6 +217,7 @@ export const SETTINGS = {
   ...BACKUP_SETTINGS,
   ...HOOK_SETTINGS,
   ...NOTIFY_SETTINGS,
+  ...DRILL_SETTINGS,
   ...TOKEN_SETTINGS,
   ...OPERATOR_SETTINGS,
   ...TLS_SETTINGS,

@@ -22,6 +22,8 @@ export function refusing(reason: string): ControlHandlers {
     configuration: never,
     "finish-upgrade": never,
     work: never,
+    drills: never,
+    "stand-still": never,
   };
 }
 

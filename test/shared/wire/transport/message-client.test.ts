@@ -248,6 +248,8 @@ describe("a message that changes something takes effect once", () => {
     "finish-upgrade": { pool: "main", dryRun: false },
     invite: { invitation: "1".repeat(32), keyId: "2".repeat(16), lifeMs: 1000 },
     work: { pool: "main", call: "{}" },
+    drills: {},
+    "stand-still": { bootId: HOST_BOOT, forMs: 1, cause: "test" },
   };
   const WORK = BODIES.work;
   const refuse = (): Promise<never> =>
