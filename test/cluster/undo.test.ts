@@ -1,6 +1,8 @@
 /** `hotspare undo` for an application: the primary writes what a mistake has deleted, while customers go on. */
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { systemClock } from "../../shared/system-clock.ts";
+import { hotspare } from "../deploy/console.ts";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
 
@@ -46,6 +48,8 @@ test("deleted rows come back with those that refer to them, later ones stay, and
       { table: "line", deleted: MANY + 1, changed: 0, isDropped: false },
       { table: "orders", deleted: 1, changed: 0, isDropped: false },
     ],
+    reused: [],
+    renumbered: [],
     isDone: true,
     back: MANY + 2,
   });
@@ -69,8 +73,55 @@ test("changed rows get their former values, if that is wanted, and one that chan
   await post(nodes, "/mistakes", {
     sql: "update orders set customer = 'x' || id, picture = null; update line set price = 0",
   });
-  expect(await nodes.command("undo", "--at", before, "--yes")).toMatch(/nothing|0 rows|changed/);
+  await expect(nodes.command("undo", "--at", before, "--changed", "--yes")).rejects.toThrow("--same-rows line,orders");
+  const undo = ["undo", "--at", before, "--same-rows", "line,orders", "--yes"];
+  expect(await nodes.command(...undo)).toMatch(/nothing|0 rows|changed/);
   expect(await state(nodes)).not.toEqual(right);
-  expect(await nodes.command("undo", "--at", before, "--changed", "--yes")).toMatch(/5 rows are back/);
+  expect(await nodes.command(...undo, "--changed")).toMatch(/5 rows are back/);
   expect(await state(nodes)).toEqual(right);
+});
+
+test("all orders are deleted in a shop that goes on selling: they come back with their own lines, once", async () => {
+  const nodes = await shop();
+  for (const customer of ["ann", "bob", "cy"]) await post(nodes, "/orders", { customer, lines: 600 });
+  const before = await moment();
+  await post(nodes, "/mistakes", { sql: "delete from line; delete from orders" });
+  await post(nodes, "/orders", { customer: "dora", lines: 1 });
+  await expect(nodes.command("undo", "--at", before, "--yes")).rejects.toThrow(
+    /nothing was put back.*--renumber orders/,
+  );
+  const shopping = { isOver: false, count: 1 };
+  const customers = (async () => {
+    for (; !shopping.isOver; shopping.count += 1)
+      await post(nodes, "/orders", { customer: `c${shopping.count}`, lines: 1 });
+  })();
+  const undo = ["undo", "--at", before, "--renumber", "orders,line", "--yes"];
+  const outputs = [await nodes.command(...undo), await nodes.command(...undo)];
+  shopping.isOver = true;
+  await customers;
+  expect(outputs).toEqual([
+    expect.stringContaining("1803 rows are back"),
+    expect.stringContaining("nothing was deleted"),
+  ]);
+  const sql = "select n, count(*) as orders from (select count(*) as n from line group by orders) group by n";
+  expect(JSON.parse(await nodes.command("sql", "--json", sql))).toEqual({
+    rows: [
+      { n: 1, orders: shopping.count },
+      { n: 600, orders: 3 },
+    ],
+  });
+});
+
+test("a new order takes the number of a deleted one while the command works: no old line comes back to it", async () => {
+  const nodes = await shop();
+  await post(nodes, "/orders", { customer: "ann", lines: 2 });
+  const before = await moment();
+  await post(nodes, "/mistakes", { sql: "delete from line; delete from orders" });
+  const ask = async (): Promise<string> => {
+    await post(nodes, "/orders", { customer: "dora", lines: 0 });
+    return "y";
+  };
+  const { code, err } = await hotspare(["undo", "--at", before, "--config", nodes.config], { ask, clock: systemClock });
+  expect([code, err]).toEqual([64, expect.stringContaining("newer rows have taken their numbers meanwhile")]);
+  expect(await state(nodes)).toMatchObject({ orders: [{ customer: "dora" }], lines: { n: 0 } });
 });

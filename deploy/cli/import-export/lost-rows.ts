@@ -3,8 +3,8 @@
  * then. Rows that came later stay.
  */
 import type { DatabaseSync } from "node:sqlite";
-import { HotspareError } from "../../../shared/errors.ts";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { HotspareError } from "../../../shared/errors.ts";
 
 export interface LostRows {
   readonly table: string;
@@ -22,8 +22,14 @@ export interface Present {
   /** Tables that the command never changes, in small letters. */
   readonly leftAlone: readonly string[];
   /** Returns how many rows came back. */
-  readonly write: (lost: readonly LostRows[], withChanges: boolean) => Promise<number>;
+  readonly write: (look: Look, withChanges: boolean) => Promise<number>;
 }
+
+/**
+ * Compares both states again, just before rows come back, in a transaction that defers foreign keys. `isRacing`: the present
+ * state is a copy, and the program goes on.
+ */
+export type Look = (present: { readonly isRacing: boolean }) => readonly LostRows[];
 
 /** A table as both states have it. */
 export interface Shape {
@@ -40,12 +46,8 @@ const TABLES = `select name from pragma_table_list where schema = ? and type in 
 
 /** @param wanted tables to look at; `null`: all. @throws {HotspareError} HS_USAGE if the past has no such table */
 export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null): readonly LostRows[] {
-  const [past, now] = [tablesOf(db, "past"), tablesOf(db, "main")];
-  const chosen = (wanted ?? past).map((name) => {
-    const found = past.find((table) => table.toLowerCase() === name.toLowerCase());
-    if (found !== undefined) return found;
-    throw new HotspareError("HS_USAGE", { reason: `there was no table ${name} then; there were ${past.join(", ")}` });
-  });
+  const now = tablesOf(db, "main");
+  const chosen = [...new Set(wanted?.map((name) => pastTable(db, name)) ?? tablesOf(db, "past"))];
   return chosen.map((name): LostRows => {
     if (!now.includes(name))
       return {
@@ -60,6 +62,14 @@ export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null)
     const changed = count(db, `${kept} where (${differs(shape)}) and not (${isMissing(shape)})`);
     return { table: name, deleted, changed, isDropped: false };
   });
+}
+
+/** Returns the name as the earlier state spells it. @throws {HotspareError} HS_USAGE if it has no such table */
+export function pastTable(db: DatabaseSync, name: string): string {
+  const past = tablesOf(db, "past");
+  const found = past.find((table) => table.toLowerCase() === name.toLowerCase());
+  if (found !== undefined) return found;
+  throw new HotspareError("HS_USAGE", { reason: `there was no table ${name} then; there were ${past.join(", ")}` });
 }
 
 /**
@@ -109,7 +119,57 @@ export function shapeOf(db: DatabaseSync, name: string): Shape {
   return { name, columns, key: key.length > 0 ? key : ["rowid"], isNumbered: key.length === 0 };
 }
 
-const tablesOf = (db: DatabaseSync, schema: string): readonly string[] =>
+/** Returns the column of a table whose numbers SQLite uses again; `null`: it has none, in one of the two states. */
+export function reusableKey(db: DatabaseSync, table: string): string | null {
+  const [now, past] = ["main", "past"].map((schema) => {
+    const sql = db.prepare(`select sql from ${schema}.sqlite_schema where type = 'table' and name = ?`).get(table)?.[
+      "sql"
+    ];
+    const key = db.prepare("select name, type from pragma_table_info(?, ?) where pk > 0").all(table, schema);
+    // Any other primary key has an index of its own.
+    const hasIndex = db.prepare("select 1 from pragma_index_list(?, ?) where origin = 'pk'").get(table, schema);
+    return key.length === 1 && !hasIndex && !/\bautoincrement\b/i.test(String(sql)) ? String(key[0]?.["name"]) : null;
+  });
+  return now === past ? (now ?? null) : null;
+}
+
+export interface Reference {
+  /** The columns of one foreign key have the same. */
+  readonly id: number;
+  readonly from: string;
+  readonly parent: string;
+  readonly to: string;
+}
+
+/** Returns the foreign keys of a table in the earlier state, with names as their tables spell them. */
+export const referencesOf = (db: DatabaseSync, table: string): readonly Reference[] =>
+  db
+    .prepare(
+      `select f.id, f."from", t.name as parent, c.name as "to" from pragma_foreign_key_list(?, 'past') f
+       join past.sqlite_schema t on t.type = 'table' and t.name = f."table" collate nocase
+       join pragma_table_info(t.name, 'past') c on coalesce(c.name = f."to" collate nocase, c.pk = f.seq + 1)
+       order by f.id, f.seq`,
+    )
+    .all(table)
+    .map(({ id, from, parent, to }) => ({
+      id: Number(id),
+      from: String(from),
+      parent: String(parent),
+      to: String(to),
+    }));
+
+export function parentsFirst(db: DatabaseSync, tables: readonly string[]): readonly string[] {
+  const sorted = new Set<string>();
+  const add = (table: string, below: readonly string[]): void => {
+    if (sorted.has(table) || below.includes(table)) return;
+    for (const { parent } of referencesOf(db, table)) if (tables.includes(parent)) add(parent, [...below, table]);
+    sorted.add(table);
+  };
+  for (const table of tables) add(table, []);
+  return [...sorted];
+}
+
+export const tablesOf = (db: DatabaseSync, schema: string): readonly string[] =>
   db
     .prepare(TABLES)
     .all(schema)
@@ -128,22 +188,19 @@ export const missingIn = (db: DatabaseSync, shape: Shape, withChanges: boolean):
   withChanges ? isMissing(shape) : `${isMissing(shape)} and ${hasItsParents(db, shape)}`;
 
 /**
- * After many deletions the program may have given the key of a row to which
- * they refer to a new one, and an old line would then belong to somebody else's order. A row counts as a new one if more than
- * half of its values differ.
+ * The program may have given the key of a deleted row to a new one, and an old line would then belong to somebody else's
+ * order. A row counts as a new one if more than half of its values differ. `reused-keys.ts` deals with SQLite's own numbers.
  */
 function hasItsParents(db: DatabaseSync, { name }: Shape): string {
-  const references = db
-    .prepare('select id, "table" as parent, "from", "to" from pragma_foreign_key_list(?, ?) order by id, seq')
-    .all(name, "past");
-  const byId = Map.groupBy(references, ({ id }) => id);
+  const byId = Map.groupBy(referencesOf(db, name), ({ id }) => id);
   const replaced = [...byId.values()].flatMap((columns) => {
-    const shape = shapeOf(db, String(columns[0]?.["parent"]));
+    const shape = shapeOf(db, columns[0]?.parent ?? "");
+    if (reusableKey(db, shape.name) !== null) return [];
     const others = shape.columns.filter((column) => !shape.key.includes(column)).map(quoteName);
     if (others.length === 0) return [];
-    const isParent = columns.map(({ from, to }, index) => {
-      const key = quoteName(String(to ?? shape.key[index]));
-      return `old.${key} is p.${quoteName(String(from))} and new.${key} is old.${key}`;
+    const isParent = columns.map(({ from, to }) => {
+      const key = quoteName(to);
+      return `old.${key} is p.${quoteName(from)} and new.${key} is old.${key}`;
     });
     const different = others.map((column) => `(new.${column} is not old.${column})`).join(" + ");
     const known = others.map((column) => `(coalesce(new.${column}, old.${column}) is not null)`).join(" + ");

@@ -13,7 +13,18 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { write } from "../jobs/ask-jobs.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { differs, missingIn, sameKey, shapeOf, type LostRows, type Present, type Shape } from "./lost-rows.ts";
+import {
+  differs,
+  missingIn,
+  parentsFirst,
+  referencesOf,
+  reusableKey,
+  sameKey,
+  shapeOf,
+  type LostRows,
+  type Present,
+  type Shape,
+} from "./lost-rows.ts";
 import { restoreState } from "./restore-state.ts";
 import type { TargetOptions } from "./target-file.ts";
 
@@ -47,14 +58,18 @@ export async function openApplication(
   return {
     db,
     leftAlone: tablesLeftAlone(db),
-    write: async (lost, withChanges) =>
+    write: async (look, withChanges) =>
       await withClient(config, context, async (client) => {
         let back = 0;
-        for (const queries of batches(statements(db, lost, withChanges))) {
+        db.exec("begin; pragma defer_foreign_keys = on");
+        for (const queries of batches(statements(db, look({ isRacing: true }), withChanges))) {
           try {
             back += (await write(client, pool, queries)).flat().length;
           } catch (error) {
-            const reason = `${back} rows are back, the others are not: ${reasonOf(error)}. The same command goes on from there`;
+            const why = reasonOf(error).includes(TAKEN)
+              ? "newer rows have taken their numbers meanwhile"
+              : reasonOf(error);
+            const reason = `${back} rows are back, the others are not: ${why}. The same command goes on from there`;
             throw new HotspareError("HS_USAGE", { reason }, { cause: error });
           }
         }
@@ -79,6 +94,7 @@ function* statements(db: DatabaseSync, lost: readonly LostRows[], withChanges: b
     const reason = `the application's schema has dropped ${gone.join(", ")}. Add an entry that creates it again, and repeat this, or name other tables with --table`;
     throw new HotspareError("HS_USAGE", { reason });
   }
+  // A pool checks each reference at once, so the row that is referred to comes first.
   const tables = parentsFirst(
     db,
     lost.map(({ table }) => table),
@@ -92,8 +108,33 @@ function* insertions(db: DatabaseSync, shape: Shape, withChanges: boolean): Gene
   const values = shape.columns.map(() => "?").join(", ");
   const sql = `insert or ignore into ${quoteName(shape.name)} (${columns}) values (${values}) returning 1`;
   const wanted = missingIn(db, shape, withChanges);
-  const missing = db.prepare(`select ${columns} from past.${quoteName(shape.name)} p where ${wanted}`);
-  for (const row of missing.iterate()) yield [sql, ...Object.values(row)];
+  const missing = `from past.${quoteName(shape.name)} p where ${wanted}`;
+  const key = reusableKey(db, shape.name);
+  const guard = key === null ? null : guardOf(db, shape.name, { key: quoteName(key), missing });
+  if (guard !== null) yield guard.query;
+  const rows = db.prepare(`select ${columns} ${missing} ${guard?.order ?? ""}`);
+  for (const row of rows.iterate()) yield [sql, ...Object.values(row)];
+}
+
+/** What SQLite says if the guard fails. */
+const TAKEN = "integer overflow";
+
+/**
+ * The application goes on after the copy was made, and may give the numbers above its highest one to new rows. Old lines
+ * would then belong to new orders. So the commit fails if it has, and the highest row comes first, after which it cannot.
+ */
+function guardOf(
+  db: DatabaseSync,
+  table: string,
+  { key, missing }: { readonly key: string; readonly missing: string },
+): { readonly query: Query; readonly order: string } | null {
+  const above = `${key} > coalesce((select max(${key}) from main.${quoteName(table)}), 0)`;
+  const { low = null, high = null } =
+    db.prepare(`select min(${key}) as low, max(${key}) as high ${missing} and ${above}`).get() ?? {};
+  if (low === null || high === null) return null;
+  const fails = `select abs(-9223372036854775807 - 1 + 0 * ${key}) from ${quoteName(table)} where ${key} between ? and ?`;
+  const isTree = referencesOf(db, table).some(({ parent }) => parent === table);
+  return { query: [fails, low, high], order: isTree ? "" : `order by ${key} = ${String(high)} desc, ${key}` };
 }
 
 /** A row that has changed again since it was compared keeps its values. */
@@ -115,25 +156,13 @@ function* updates(db: DatabaseSync, shape: Shape): Generator<Query> {
   for (const row of changed.iterate()) yield [sql, ...Object.values(row)];
 }
 
-/** A pool checks each reference at once, so the row that is referred to comes first. */
-function parentsFirst(db: DatabaseSync, tables: readonly string[]): readonly string[] {
-  const sorted = new Set<string>();
-  const parents = db.prepare('select "table" as name from pragma_foreign_key_list(?)');
-  const add = (table: string, below: readonly string[]): void => {
-    if (sorted.has(table) || below.includes(table)) return;
-    const names = parents.all(table).map(({ name }) => String(name).toLowerCase());
-    for (const parent of tables.filter((one) => names.includes(one.toLowerCase()))) add(parent, [...below, table]);
-    sorted.add(table);
-  };
-  for (const table of tables) add(table, []);
-  return [...sorted];
-}
-
 function* batches(queries: Iterable<Query>): Generator<readonly Query[]> {
   let [batch, bytes]: [Query[], number] = [[], 0];
   for (const query of queries) {
     const size = Buffer.byteLength(JSON.stringify(writeText(query)));
-    if (batch.length === MAX_QUERIES || (batch.length > 0 && bytes + size > BATCH_BYTES)) {
+    // A guard belongs to the commit of the row after it.
+    const isGuarded = batch.at(-1)?.[0].startsWith("select") === true;
+    if (!isGuarded && (batch.length >= MAX_QUERIES - 1 || (batch.length > 0 && bytes + size > BATCH_BYTES))) {
       yield batch;
       [batch, bytes] = [[], 0];
     }

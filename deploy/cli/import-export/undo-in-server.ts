@@ -2,13 +2,13 @@
 import { join, relative } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { servingHost } from "../cluster/cluster-client.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
 import { withClient } from "../cluster/with-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { findLostRows, putRowsBack, type LostRows, type Present } from "./lost-rows.ts";
+import { putRowsBack, type Look, type Present } from "./lost-rows.ts";
 
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -27,10 +27,10 @@ export function openServer(
   context: CommandContext,
 ): Present {
   const db = new DatabaseSync(join(data, relative(past, file)), { timeout: LOCK_TIMEOUT_MS });
-  const write = async (lost: readonly LostRows[], withChanges: boolean): Promise<number> => {
+  const write = async (look: Look, withChanges: boolean): Promise<number> => {
     // The pool may have moved while the state was restored, and while the user read what was lost.
     await requirePrimaryHere(pool, config, context);
-    return putBack(db, lost, withChanges);
+    return putBack(db, look, withChanges);
   };
   return { db, leftAlone: [], write };
 }
@@ -43,15 +43,15 @@ export async function requirePrimaryHere(pool: PoolId, config: Config, context: 
 }
 
 /** Looks again inside the transaction, because the server has gone on meanwhile. Returns how many rows came back. */
-function putBack(db: DatabaseSync, lost: readonly LostRows[], withChanges: boolean): number {
-  const names = lost.map(({ table }) => table);
+export function putBack(db: DatabaseSync, look: Look, withChanges: boolean): number {
   try {
     // Tables may refer to one another in any order.
     db.exec("begin immediate; pragma defer_foreign_keys = on");
-    const back = putRowsBack(db, findLostRows(db, names), withChanges);
+    const back = putRowsBack(db, look({ isRacing: false }), withChanges);
     db.exec("commit");
     return back;
   } catch (error) {
+    if (isHotspareError(error)) throw error;
     const reason = `nothing was put back: ${reasonOf(error)}. Try fewer tables with --table, those that others refer to first`;
     throw new HotspareError("HS_USAGE", { reason }, { cause: error });
   }

@@ -2,26 +2,42 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { DatabaseSync } from "node:sqlite";
 import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
-import { configuredCommand, withPool, type CommandContext, type CommandOptions } from "../terminal/command.ts";
+import { readNames } from "../cluster/operation.ts";
+import { commandLine } from "../terminal/command-line.ts";
+import { safeText } from "../terminal/safe-text.ts";
+import {
+  configuredCommand,
+  withPool,
+  type CommandContext,
+  type CommandOptions,
+  type JsonOption,
+} from "../terminal/command.ts";
 import { confirm, type YesOption } from "../terminal/confirm.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
 import { databaseIn } from "./database-in.ts";
-import { findLostRows, type LostRows, type Present } from "./lost-rows.ts";
+import { findLostRows, pastTable, referencesOf, type Look, type LostRows, type Present } from "./lost-rows.ts";
 import { printNearby } from "./restore.ts";
 import { restoreState, type StateChoice } from "./restore-state.ts";
+import { findReusedKeys, PastNumbers, type ReusedKeys } from "./reused-keys.ts";
 import { openApplication } from "./undo-in-application.ts";
 import { openServer, requirePrimaryHere } from "./undo-in-server.ts";
 
-interface UndoOptions extends CommandOptions, StateChoice, YesOption {
+interface UndoOptions extends CommandOptions, StateChoice, UndoChoices {
   readonly at: string;
-  readonly table?: string;
   readonly database?: string;
+}
+
+export interface UndoChoices extends JsonOption, YesOption {
+  readonly table?: string;
   readonly changed?: true;
+  readonly renumber?: string;
+  readonly sameRows?: string;
   readonly dryRun?: true;
 }
 
@@ -33,6 +49,8 @@ export function undoCommand(command: Command, context: CommandContext): void {
     .requiredOption("--at <time>", 'when it was right, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
     .option("--table <names>", "only these tables, separated by commas")
     .option("--changed", "also give changed rows their former values")
+    .option("--renumber <names>", "in these tables newer rows have the numbers of deleted ones, which get new numbers")
+    .option("--same-rows <names>", "in these tables rows that look like newer ones were only changed")
     .option("--dry-run", "only show what was deleted or changed")
     .option("--yes", "do not ask")
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
@@ -62,6 +80,8 @@ async function run(config: Config, options: UndoOptions, context: CommandContext
         : openServer({ pool, data, past, file }, config, context);
     try {
       present.db.prepare("attach ? as past").run(file);
+      // With a journal for both, SQLite would make another file among the server's data.
+      present.db.exec("pragma past.journal_mode = memory");
       await undo(present, options, context);
     } finally {
       present.db.close();
@@ -71,28 +91,82 @@ async function run(config: Config, options: UndoOptions, context: CommandContext
   }
 }
 
-async function undo(
+export async function undo(
   { db, leftAlone, write }: Present,
-  { table, changed, dryRun, yes, json }: UndoOptions,
+  options: UndoChoices,
   context: CommandContext,
 ): Promise<void> {
-  const wanted = table === undefined ? null : table.split(",").map((name) => name.trim());
+  const { changed, dryRun, yes, json } = options;
+  const wanted = options.table === undefined ? null : readNames(options.table);
   const isLeftAlone = (name: string): boolean => leftAlone.includes(name.toLowerCase());
   const refused = wanted?.filter(isLeftAlone) ?? [];
   if (refused.length > 0)
     throw new HotspareError("HS_USAGE", {
       reason: `Hotspare or a trigger writes ${refused.join(", ")}, where old rows would do harm. hotspare sql --at shows them`,
     });
-  const lost = findLostRows(db, wanted).filter(
-    (one) => !isLeftAlone(one.table) && (one.isDropped || one.deleted > 0 || one.changed > 0),
-  );
-  if (!json) context.print(textOf(lost));
-  const isWanted = lost.some((one) => one.isDropped || one.deleted > 0 || changed === true);
+  const [renumber, sameRows] = [pastTables(db, options.renumber), pastTables(db, options.sameRows)];
+  const findLost = (): readonly LostRows[] =>
+    findLostRows(db, wanted && [...wanted, ...renumber]).filter(
+      (one) => !isLeftAlone(one.table) && (one.isDropped || one.deleted > 0 || one.changed > 0),
+    );
+  const numbers = new PastNumbers(db);
+  db.exec("begin; pragma defer_foreign_keys = on");
+  numbers.followEarlier();
+  db.exec("commit");
+  let lost = findLost();
+  const reused = reusedIn(db, lost).filter(({ table }) => !sameRows.includes(table));
+  if (!json) context.print([textOf(lost), ...reused.map(reusedText)].join("\n"));
+  const undecided = (found: readonly ReusedKeys[]): readonly ReusedKeys[] =>
+    found.filter(({ table }) => !renumber.includes(table) && !sameRows.includes(table));
+  if (dryRun !== true) requireNone(undecided(reused));
+  else if (!json && undecided(reused).length > 0) context.print(questionOf(undecided(reused)));
+  const isWanted = reused.length > 0 || lost.some((one) => one.isDropped || one.deleted > 0 || changed === true);
   const isDone =
     dryRun !== true && isWanted && (await confirm("Put them back?", yes || json ? { yes: true } : {}, context));
-  const back = isDone ? await write(lost, changed === true) : 0;
-  if (json) return context.print(JSON.stringify({ tables: lost, isDone, back }));
-  if (isDone) context.print(resultText(lost, { back, withChanges: changed === true }));
+  let offsets: ReadonlyMap<string, bigint> = new Map();
+  const look: Look = ({ isRacing }) => {
+    requireNone(undecided(reusedIn(db, findLost())));
+    offsets = numbers.renumber({ tables: renumber, isRacing });
+    return (lost = findLost());
+  };
+  const back = isDone ? await write(look, changed === true) : 0;
+  const renumbered = [...offsets].map(([table, offset]) => ({ table, added: Number(offset) }));
+  if (json) return context.print(JSON.stringify({ tables: lost, reused, renumbered, isDone, back }));
+  const notes = renumbered.map(
+    ({ table, added }) => `In ${table}, rows that needed a new number have their old one plus ${added}.`,
+  );
+  if (isDone) context.print([...notes, resultText(lost, { back, withChanges: changed === true })].join("\n"));
+}
+
+const pastTables = (db: DatabaseSync, names = ""): readonly string[] =>
+  readNames(names).map((name) => pastTable(db, name));
+
+/** Also in the tables to which deleted rows refer. */
+function reusedIn(db: DatabaseSync, lost: readonly LostRows[]): readonly ReusedKeys[] {
+  const tables = lost.flatMap(({ table, deleted, changed }) => [
+    ...(changed > 0 ? [table] : []),
+    ...(deleted > 0 ? referencesOf(db, table).map(({ parent }) => parent) : []),
+  ]);
+  return [...new Set(tables)].flatMap((table) => findReusedKeys(db, table) ?? []);
+}
+
+const reusedText = ({ table, rows, example }: ReusedKeys): string =>
+  safeText(
+    `In ${table}, ${rows} of the changed rows look like newer rows with the number of a deleted one. ${example}`,
+  );
+
+function questionOf(reused: readonly ReusedKeys[]): string {
+  const names = reused.map(({ table }) => table).join(",");
+  const [renumber, same] = ["--renumber", "--same-rows"].map((option) => commandLine(option, names));
+  return `If these are newer rows, add ${renumber}: they stay, and the deleted ones come back with new numbers. If they are the old rows with other values, add ${same}`;
+}
+
+/** A wrong guess would give old lines to new orders, or overwrite new orders. @throws {HotspareError} HS_USAGE */
+function requireNone(reused: readonly ReusedKeys[]): void {
+  if (reused.length === 0) return;
+  const names = reused.map(({ table }) => table).join(", ");
+  const reason = `nothing was put back, because rows of ${names} look like newer ones. ${questionOf(reused)}`;
+  throw new HotspareError("HS_USAGE", { reason });
 }
 
 function resultText(

@@ -78,8 +78,8 @@ test.each([
     ["n", "m"],
   ],
   [
-    "a row stays away if a newer one has the key to which it refers",
-    LINES,
+    "a row stays away if a newer one has the key to which it refers, which the program has chosen",
+    LINES.replace("id integer primary key, customer", "id int primary key, customer"),
     "delete from l; delete from o; insert into o values (1, 'eve', 7, 'new')",
     "select item from l",
     ["tea"],

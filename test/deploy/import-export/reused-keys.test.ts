@@ -1,0 +1,176 @@
+/** `hotspare undo` in a database whose program has given the numbers of deleted rows to new ones. */
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import fc from "fast-check";
+import { expect, onTestFinished, test } from "vitest";
+import { putBack } from "../../../deploy/cli/import-export/undo-in-server.ts";
+import { undo, type UndoChoices } from "../../../deploy/cli/import-export/undo.ts";
+import type { CommandContext } from "../../../deploy/cli/terminal/command.ts";
+
+const ORDERS = `create table orders (id integer primary key, customer, at, status default 'new', currency default 'EUR', country default 'DE', touched);
+  create trigger touch after update on orders begin update orders set touched = 1 where id = new.id; end`;
+const LINES = {
+  "their order and product":
+    "create table lines (o references ORDERS (ID) on delete cascade on update cascade, product, primary key (o, product))",
+  "numbers of their own": "create table lines (id integer primary key, o references orders on delete cascade, product)",
+};
+
+class Shop {
+  readonly #folder = mkdtempSync(join(tmpdir(), "hotspare-reused-"));
+  readonly db = new DatabaseSync(join(this.#folder, "now.db"));
+  printed = "";
+  #count = 0;
+
+  constructor(schema: string) {
+    this.db.exec(`pragma synchronous = off; ${schema}`);
+    onTestFinished(() => {
+      this.db.close();
+      rmSync(this.#folder, { recursive: true });
+    });
+  }
+
+  order(customer: string, ...products: string[]): void {
+    const insert = this.db.prepare("insert into orders (customer, at) values (?, ?)");
+    const { lastInsertRowid } = insert.run(customer, (this.#count += 1));
+    for (const product of products)
+      this.db.prepare("insert into lines (o, product) values (?, ?)").run(lastInsertRowid, product);
+  }
+
+  /** Keeps the present state as the earlier one. */
+  remember(): void {
+    this.db.prepare("vacuum into ?").run(join(this.#folder, "then.db"));
+  }
+
+  /** @param meanwhile what the program does while the person reads. */
+  async undo(choices: UndoChoices = {}, meanwhile = (): void => undefined): Promise<void> {
+    const copy = join(this.#folder, `past-${readdirSync(this.#folder).length}.db`);
+    using then = new DatabaseSync(join(this.#folder, "then.db"));
+    then.prepare("vacuum into ?").run(copy);
+    using db = new DatabaseSync(join(this.#folder, "now.db"));
+    db.prepare("attach ? as past").run(copy);
+    db.exec("pragma synchronous = off; pragma past.synchronous = off");
+    this.printed = "";
+    const context = { print: (text: string) => void (this.printed += `${text}\n`) } as CommandContext;
+    await undo(
+      { db, leftAlone: [], write: async (...all) => (meanwhile(), putBack(db, ...all)) },
+      { yes: true, ...choices },
+      context,
+    );
+  }
+
+  /** Each order with its products, oldest first. */
+  get orders(): readonly string[] {
+    const products = "select group_concat(product order by product) from lines where o = orders.id";
+    const sql = `select customer || ': ' || coalesce((${products}), '') as text from orders order by at`;
+    return this.db
+      .prepare(sql)
+      .all()
+      .map(({ text }) => String(text));
+  }
+}
+
+function afterMistake(lines: string): Shop {
+  const shop = new Shop(`${ORDERS}; ${lines}`);
+  shop.order("ann", "piano");
+  shop.order("bob", "sofa");
+  shop.order("cy", "lamp");
+  shop.remember();
+  shop.db.exec("delete from orders");
+  shop.order("dora", "pen");
+  shop.order("emil", "sofa");
+  return shop;
+}
+
+const ALL = ["ann: piano", "bob: sofa", "cy: lamp", "dora: pen", "emil: sofa"];
+
+test.each(Object.entries(LINES))(
+  "undo asks before it touches reused numbers, with lines that have %s as their key",
+  async (_, lines) => {
+    const shop = afterMistake(lines);
+    for (const choices of [{}, { changed: true }, { table: "lines" }] as const)
+      await expect(shop.undo(choices)).rejects.toThrow(/nothing was put back.*--renumber [\w,]*orders/);
+    expect(shop.printed).toContain("In orders, 2 of the changed rows look like newer rows");
+    expect(shop.printed).toContain("id 1: customer was 'ann', now 'dora'");
+    expect(shop.orders).toEqual(ALL.slice(3));
+  },
+);
+
+test.each(Object.entries(LINES))(
+  "undo renumbers orders once, also if one changes later, with lines that have %s as their key",
+  async (_, lines) => {
+    const shop = afterMistake(lines);
+    await shop.undo({ renumber: "Orders,lines" });
+    expect(shop.orders).toEqual(ALL);
+    const numbers = shop.db.prepare("select id, touched from orders order by at").all();
+    expect(numbers.map(({ id, touched }) => touched ?? id)).toEqual([10_001, 10_002, 3, 1, 2]);
+    shop.db.exec("update orders set status = 'sent' where customer = 'ann'");
+    shop.order("fay", "cup");
+    for (const choices of [{}, { renumber: "orders,lines" }]) await shop.undo(choices);
+    expect(shop.orders).toEqual([...ALL, "fay: cup"]);
+  },
+);
+
+test("undo follows its new numbers when the lines come back in a second command", async () => {
+  const shop = afterMistake(LINES["their order and product"]);
+  await shop.undo({ renumber: "orders", table: "orders" });
+  await shop.undo({ table: "lines" });
+  expect(shop.orders).toEqual(ALL);
+});
+
+test("undo looks again if the program takes a number while the person reads", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["their order and product"]}`);
+  shop.order("ann", "piano");
+  shop.remember();
+  shop.db.exec("delete from orders");
+  await expect(shop.undo({}, () => shop.order("dora", "pen"))).rejects.toThrow("--renumber orders");
+  expect(shop.orders).toEqual(["dora: pen"]);
+});
+
+test("undo asks nothing about orders whose status has changed, or whose numbers are never used again", async () => {
+  const careful = new Shop(
+    `${ORDERS.replace("primary key", "primary key autoincrement")}; ${LINES["their order and product"]}`,
+  );
+  const changed = new Shop(`${ORDERS}; ${LINES["their order and product"]}`);
+  for (const one of [careful, changed]) {
+    one.order("ann", "piano");
+    one.order("bob", "sofa");
+    one.remember();
+  }
+  careful.db.exec("delete from lines; update orders set customer = 'x', at = -at, status = 'y', country = 'z'");
+  changed.db.exec("delete from lines; update orders set status = 'paid'");
+  await careful.undo({ changed: true });
+  await changed.undo();
+  expect([careful.orders, changed.orders]).toEqual([ALL.slice(0, 2), ALL.slice(0, 2)]);
+});
+
+test("undo brings every order back with its own lines, whatever was deleted and ordered", async () => {
+  const product = fc.constantFrom("tea", "pen", "cup");
+  const orders = (minLength: number) =>
+    fc.array(fc.tuple(fc.constantFrom("ann", "bob", "cy"), fc.uniqueArray(product, { maxLength: 3 })), {
+      minLength,
+      maxLength: 25,
+    });
+  const history = fc.record({
+    lines: fc.constantFrom(...Object.values(LINES)),
+    before: orders(1),
+    kept: fc.nat(24),
+    after: orders(0),
+  });
+  await fc.assert(
+    fc.asyncProperty(history, async ({ lines, before, kept, after }) => {
+      const shop = new Shop(`${ORDERS}; ${lines}`);
+      for (const [customer, products] of before) shop.order(customer, ...products);
+      shop.remember();
+      shop.db.exec(`delete from orders where id > ${kept}`);
+      for (const [customer, products] of after) shop.order(customer, ...products);
+      await shop.undo({ renumber: "orders,lines" });
+      await shop.undo({ renumber: "orders,lines" });
+      expect(shop.orders).toEqual(
+        [...before, ...after].map(([customer, products]) => `${customer}: ${products.toSorted().join()}`),
+      );
+    }),
+    { seed: 1, numRuns: 150 },
+  );
+});
