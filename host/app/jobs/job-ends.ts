@@ -35,8 +35,8 @@ interface Ending {
 /** Each statement takes time in which the pool commits nothing else. */
 const MAX_QUERIES_TOGETHER = 1000;
 
-/** What SQLite says when the check in `end` fails. */
-const NOT_OWNER = "is_owner";
+/** Returns whether SQLite says that the check of a claim has failed. */
+export const isNotOwner = (error: unknown): boolean => reasonOf(error).includes("is_owner");
 const lost = ({ id }: Claim): HotspareError =>
   wrongJob(id, "another worker has it by now, or it was deleted. Nothing was written");
 
@@ -91,7 +91,7 @@ export class JobEnds {
     } catch (error) {
       // An earlier attempt may have ended it, whose answer was lost.
       if (await this.#isDone(ending.claim).catch(() => false)) ending.done();
-      else ending.failed(reasonOf(error).includes(NOT_OWNER) ? lost(ending.claim) : error);
+      else ending.failed(isNotOwner(error) ? lost(ending.claim) : error);
     }
   }
 

@@ -4,10 +4,11 @@ import type { HotspareError } from "../../../shared/errors.ts";
 import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { runAsJob } from "../workers/current-job.ts";
+import type { WorkerClient } from "../workers/worker-client.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
-import type { JobEnds } from "./job-ends.ts";
+import { isNotOwner, type JobEnds } from "./job-ends.ts";
 import { keepStep, noteLong, ownerOnly, step, type Claim } from "./tables/job-statements.ts";
 import { wrongJob } from "./wrong-job.ts";
 
@@ -25,6 +26,8 @@ export interface JobRunOptions {
   readonly onTimeout: () => void;
   readonly ends: JobEnds;
   readonly pool: WorkerPool;
+  /** The pool as the worker got it. It checks statements while the line of the job is still known. */
+  readonly client: WorkerPool & Partial<Pick<WorkerClient, "check">>;
   /** Aborted when the worker must stop. */
   readonly signal: AbortSignal;
   readonly clock: Clock;
@@ -119,7 +122,7 @@ export class JobRun {
       },
       step: (title, work) => this.calls.track("step", job.step, () => this.#step(title, work)),
       complete: (...statements) => {
-        const complete = (): Promise<void> => this.#complete(statements);
+        const complete = (): Promise<void> => this.#complete(statements, job.complete);
         // Only a wrong call needs an `await`: this attempt awaits its end.
         const isWrong = this.#over !== null || this.#end !== null;
         return isWrong ? this.calls.track("complete", job.complete, complete) : this.calls.note(job.complete, complete);
@@ -129,7 +132,7 @@ export class JobRun {
       await Promise.race([runAsJob(this.claim, async () => await run(job)), stopped]);
       await Promise.race([this.calls.over(), stopped]);
       // Also if the job did not wait for it: what it writes must not get lost.
-      await (this.#end ?? this.#complete([]));
+      await (this.#end ?? this.#complete([], job.complete));
     } finally {
       cancel();
       cancelNote();
@@ -137,18 +140,19 @@ export class JobRun {
     }
   }
 
-  #complete(statements: readonly Query[]): Promise<void> {
+  #complete(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
     if (this.#over !== null) return Promise.reject(this.#wrong(`complete was called, but ${this.#over}`));
     if (this.#end !== null)
       return Promise.reject(this.#wrong("complete was called twice. Call it once, with all statements"));
-    const end = this.#commitEnd(statements);
+    const end = this.#commitEnd(statements, callee);
     this.#end = end;
     // `perform` waits for it, too.
     end.catch(() => undefined);
     return end;
   }
 
-  async #commitEnd(statements: readonly Query[]): Promise<void> {
+  async #commitEnd(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
+    this.#options.client.check?.(statements, callee);
     this.#options.onEnding();
     const hasSteps = this.claim.hasSteps || this.#steps.size > 0;
     await this.#options.ends.end(this.claim, { statements, hasSteps });
@@ -181,7 +185,11 @@ export class JobRun {
       throw this.#wrong(
         `the result of step ${title} is larger than 128 KiB. Store it as a row or a file, and return its name`,
       );
-    await this.#store(() => pool.write(null, ownerOnly(this.claim), keepStep(this.claim, title, text)));
+    await this.#store(() => pool.write(null, ownerOnly(this.claim), keepStep(this.claim, title, text))).catch(
+      (error: unknown) => {
+        throw isNotOwner(error) ? this.#wrong(`step ${title} ended, but ${this.#over ?? LOST}`) : error;
+      },
+    );
     return JSON.parse(text) as Result;
   }
 

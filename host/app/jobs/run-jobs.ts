@@ -77,9 +77,11 @@ export class JobRunner {
   #turn = 0;
   readonly #news: News;
   readonly #unknown: UnknownJobs;
+  readonly #client: WorkerPool;
 
   constructor(jobs: Jobs, options: JobRunnerOptions) {
     this.#jobs = jobs;
+    this.#client = options.pool;
     const write: WorkerPool["write"] = async (...call) => {
       const written = await options.pool.write(...call);
       this.#lsn = Math.max(this.#lsn, written.lsn);
@@ -253,7 +255,7 @@ export class JobRunner {
     const onLate = ({ claim: late }: JobRun, slip: Slip): void => onFailure(late, slip.failure?.error, slip);
     const run = new JobRun(
       { ...claim, data: JSON.parse(text) },
-      { pool, ends, onEnding, onTimeout, onLate, signal, clock, timeoutMs },
+      { pool, client: this.#client, ends, onEnding, onTimeout, onLate, signal, clock, timeoutMs },
     );
     this.#runs.add(run);
     try {

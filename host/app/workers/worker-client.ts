@@ -12,7 +12,7 @@ import {
   type WorkerCall,
   type WorkerRequest,
 } from "./worker-messages.ts";
-import { nearestPlace, withLongStacks } from "../../../shared/runtime/application-place.ts";
+import { placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Row } from "../../store/sqlite/db.ts";
@@ -24,6 +24,8 @@ const MAX_CALLS = 64;
 const MAX_LOOKS = 1000;
 const MAX_LETTERS = 200;
 
+type Callee = Parameters<typeof traceCall>[0];
+
 export class WorkerClient implements WorkerPool {
   readonly id: PoolId;
   readonly #send: (message: FromAppWorker) => void;
@@ -31,6 +33,8 @@ export class WorkerClient implements WorkerPool {
   readonly #requests: ThreadRequests<WorkerRequest>;
   readonly #missing = new MissingValues();
   readonly #told = new Set<string>();
+  /** Statements that lack values, and were checked before they were sent. */
+  readonly #early = new Set<string>();
   #looks = 0;
   readonly #tellMissing: (notice: MissingValuesNotice) => void;
   readonly #turns = new Semaphore(MAX_CALLS);
@@ -70,6 +74,25 @@ export class WorkerClient implements WorkerPool {
     await this.#requests.send<null>({ type: "reach", lsn });
   }
 
+  /**
+   * Call it while the application's code is on the stack, so that the log can name its line. `callee`: the function that it has
+   * called; default: it is the nearest code outside Hotspare.
+   * @throws {HotspareError} HS_WRITE_MISUSE for what is no statement, HS_WRITE_DENIED for a value that SQLite must not get
+   */
+  check(queries: readonly Query[], callee?: Callee): void {
+    for (const [at, query] of queries.entries()) {
+      if (typeof query === "string") continue;
+      if (!Array.isArray(query) || typeof query[0] !== "string")
+        throw misuse(
+          `statement ${at + 1} is neither a text nor a list that begins with one. A statement with values is a list: [sql, value, …]`,
+        );
+      const [sql, ...parameters] = query;
+      const reason = strayObject(sql, parameters);
+      if (reason !== null) throw new HotspareError("HS_WRITE_DENIED", { reason });
+    }
+    for (const query of queries) this.#lookForValues(query, callee);
+  }
+
   hear(message: Exclude<ToAppWorker, { type: "start" }>): void {
     switch (message.type) {
       case "changed":
@@ -100,21 +123,20 @@ export class WorkerClient implements WorkerPool {
     const found = call.queries.length;
     if (found === 0 || found > MAX_QUERIES)
       throw misuse(`it has ${found} statements; accepted are 1 to ${MAX_QUERIES}`);
-    for (const [sql, ...parameters] of call.queries.filter((query) => typeof query !== "string")) {
-      const reason = strayObject(sql, parameters);
-      if (reason !== null) throw new HotspareError("HS_WRITE_DENIED", { reason });
-    }
-    for (const query of call.queries) this.#lookForValues(query);
+    this.check(call.queries);
     return await this.#turns.run(() => this.#requests.send<Value>(call));
   }
 
   /** SQLite takes NULL for them, and programs may rely on it. */
-  #lookForValues(query: Query): void {
+  #lookForValues(query: Query, callee: Callee | undefined): void {
     const [sql, ...parameters] = typeof query === "string" ? [query] : query;
     const reason = this.#missing.find(sql, parameters);
     if (reason === null || this.#looks >= MAX_LOOKS) return;
+    // The end of a job comes here a second time, when its line is no longer known.
+    if (callee !== undefined) this.#early.add(sql);
+    else if (this.#early.has(sql)) return;
     this.#looks += 1;
-    const place = withLongStacks(() => nearestPlace(new Error(reason)));
+    const place = withLongStacks(() => placeOfCall(callee ? traceCall(callee) : null, new Error(reason)));
     const key = `${place} ${sql}`;
     if (this.#told.has(key)) return;
     this.#told.add(key);

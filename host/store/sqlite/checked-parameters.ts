@@ -3,7 +3,7 @@
  * list of named values. It would find no names in a `Date`, and bind each further value to the column before its own.
  * In other places it refuses an object, but says neither what it found nor what to pass.
  */
-import { isAnyArrayBuffer } from "node:util/types";
+import { isAnyArrayBuffer, isPromise } from "node:util/types";
 import type { Parameter } from "./db.ts";
 import { placesIn } from "./sql-tokens.ts";
 
@@ -105,6 +105,7 @@ function classOf(value: unknown): string {
   if (value === undefined) return "undefined";
   if (typeof value === "symbol") return "Symbol";
   if (typeof value === "function") return "Function";
+  if (isPromise(value)) return "Promise";
   const name: unknown = (value as { readonly constructor?: { readonly name?: unknown } }).constructor?.name;
   return typeof name === "string" && name !== "" ? name : "Object";
 }

@@ -79,6 +79,16 @@ export default runJobs({
   rare: { run: ({ id, complete }) => complete(effect(id)), rate: { jobs: 1, per: "1h" } },
   /** Does not wait for its end, which fails. */
   hasty: { run: ({ complete }) => void complete("insert into nowhere values (1)"), retries: 0 },
+  /** Passes values to `complete` in the wrong way that its data names. */
+  sloppy: {
+    retries: 0,
+    run: async ({ data, step, complete }) => {
+      if (data === "flat") await complete("select ?", 7 as never);
+      if (data === "few") await complete(["select ?, ? -- few", 7]);
+      if (data === "promise")
+        await complete(["select ?", step("slow", () => new Promise((done) => setTimeout(done, 50))) as never]);
+    },
+  },
   /** Writes without an `await`, in the way that its data names. */
   forgetful: {
     run: ({ data, id, pool, step }) => {

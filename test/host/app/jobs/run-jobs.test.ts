@@ -57,6 +57,17 @@ test("a job fails when it does not await its end, or gives two steps one name", 
   expect(errors.get("twins")).toContain("two steps have the name send");
 });
 
+test("a job that passes wrong values to complete is told so in its own words, with its line", async () => {
+  for (const data of ["flat", "few", "promise"]) await add("sloppy", { data });
+  await ended();
+  const found = (await jobs()).map(({ error }) => error).join("\n");
+  expect(found).toContain("A statement with values is a list: [sql, value, …]");
+  expect(found).toContain("is of the type Promise. Is an `await` missing?");
+  const lacking = errors.filter(({ statement }) => String(statement).endsWith("-- few"));
+  expect(lacking.map(({ place }) => place)).toEqual([expect.stringMatching(/job-worker\.ts:\d+/)]);
+  expect(JSON.stringify(errors)).not.toContain("is_owner");
+});
+
 test("a job ends after the writes that it does not await, and fails with them, but its process goes on", async () => {
   for (const data of ["good", "bad", "step", "late"]) await add("forgetful", { data });
   const [slow] = [await add("slow")];
