@@ -160,6 +160,12 @@ export const newHolderState = (nowMs: number): HolderState => ({
   layoutMs: nowMs,
 });
 
-/** Returns how long that proxy may be silent. */
-export const silentLimitMs = ({ gapMs, isRefused }: HolderPeer): number =>
-  isRefused ? REFUSED_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs));
+/**
+ * Returns how long that proxy may be silent. When a pool is served again, a proxy sends all requests that have waited at
+ * once, and its beats come late. To take its address then would break just those requests.
+ */
+export function silentLimitMs({ gapMs, isRefused, report, heardMs, routedMs }: HolderPeer): number {
+  if (isRefused) return REFUSED_MS;
+  const mayBeBusy = !report.routed || heardMs - routedMs < MAX_SILENT_MS;
+  return mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs));
+}

@@ -308,6 +308,22 @@ describe("the holder of a floating address", () => {
     expect(world.takeovers).toEqual([]);
   });
 
+  it.each([0, 100])(
+    "does not change while it sends the requests that have waited, %i ms after a host serves again",
+    (laterMs) => {
+      const world = settled();
+      for (const id of world.ids) world.change(id, { routed: false });
+      world.run(10_000);
+      for (const id of world.ids) world.change(id, { routed: true });
+      world.run(laterMs);
+      world.pause(FIRST);
+      world.run(800);
+      world.resume(FIRST);
+      world.run(CALM_MS);
+      expect(world.takeovers).toEqual([]);
+    },
+  );
+
   it("changes when it alone has no host", () => {
     const world = settled();
     world.change(FIRST, { routed: false });
