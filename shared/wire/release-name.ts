@@ -13,3 +13,6 @@ export function releaseName(version: string, isSecond: boolean | null): string {
 /** The second one was the first to read records of version 2. */
 export const releaseOf = ({ version, formats }: Pick<HostReport, "version" | "formats">): string =>
   releaseName(version, formats !== undefined && formats.records.max > 1);
+
+/** Returns whether a proxy with this program replaces a host that runs a long schema entry, after `takeover.timeout`. */
+export const replacesBusyHosts = (version: string | null): boolean => version === "0.1.0";

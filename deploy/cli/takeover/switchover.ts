@@ -2,6 +2,7 @@
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { failureText } from "../../../shared/wire/program-report.ts";
+import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { findServing, poolEntryIn } from "../cluster/cluster-client.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { handOverPool, refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
@@ -37,7 +38,11 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const { successor, hosts } = answer;
     const { config } = order.client;
     const start = programForecast(pool, successor as NodeId, { config, snapshot: order.snapshot }).start?.ms ?? 0;
-    const pauseMs = answer.pauseMs + start;
+    // A primary of 0.1.0 does not know what the new application must do first.
+    const { entriesMs = 0, untried } = entryAt(order, pool, successor) ?? {};
+    if (untried !== undefined)
+      throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
+    const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
     const refused = refusedWrites(order.snapshot, pool);
     const pause = refused === null ? `writes would wait for about ${pauseMs} ms` : stillRefusedText(refused);
     const rows = hosts.map(({ host, unfit, slot, lagMs }) => [
@@ -82,9 +87,12 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
 export const switchoverCommand = operationCommand(switchover);
 
 /** Returns why other hosts come before this one, although it can take over; `null`: its program has not failed there. */
-function failureAt({ snapshot }: Order, pool: PoolId, id: string): string | null {
+const failureAt = (order: Order, pool: PoolId, id: string): string | null =>
+  failureText(entryAt(order, pool, id), "there");
+
+function entryAt({ snapshot }: Order, pool: PoolId, id: string): PoolReport | null {
   const report = snapshot.hosts.find(({ host }) => host.id === id)?.report ?? null;
-  return failureText(report && poolEntryIn(report, pool), "there");
+  return report && poolEntryIn(report, pool);
 }
 
 async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly dryRun: boolean }) {

@@ -1,12 +1,13 @@
 /**
  * Plans the remaining steps of an upgrade to this program's version, in an order in which no request fails, and finds
  * obstacles to the next step. Pure. Standbys come first, so that the successor of a primary that stops is already
- * upgraded. Raising the record version comes last.
+ * upgraded; only proxies that would not wait for a schema entry come before them. Raising the record version comes last.
  */
 import { ENTRY_FAILED } from "../../../shared/wire/eligibility.ts";
 import { rangeOf, type FormatRange } from "../../../shared/formats/journal/record-versions.ts";
 import { commonVersion, rangeText, type ProtocolRange } from "../../../shared/wire/transport/protocol-range.ts";
 import { adviceForMissingNode } from "../../../host/operations/format-upgrade.ts";
+import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import type { PoolRow } from "../cluster/pool-row.ts";
 import type { NodeVersions } from "./node-versions.ts";
@@ -66,10 +67,15 @@ function updateSteps(nodes: readonly NodeVersions[], own: OwnVersions): readonly
     (node) => ({ type: "update", node: node.id, kind: node.kind, serves: servedBy(node) }) as const,
   );
   const stopped = new Set(old.filter(({ pools }) => pools.some(isTooOldFor)).map(({ id }) => id));
+  const hasEntries = nodes.some(({ pools }) => pools.some(mayTakeLong));
+  const urgent = new Set(old.filter(({ program }) => hasEntries && replacesBusyHosts(program)).map(({ id }) => id));
   const rank = ({ node, kind, serves }: (typeof steps)[number]): number =>
-    kind === "proxy" ? 3 : serves.length > 0 ? 2 : stopped.has(node) ? 0 : 1;
+    kind === "proxy" ? (urgent.has(node) ? -1 : 3) : serves.length > 0 ? 2 : stopped.has(node) ? 0 : 1;
   return steps.toSorted((one, other) => rank(one) - rank(other));
 }
+
+/** The host has schema entries to run before it serves, which may take longer than old proxies wait. */
+const mayTakeLong = ({ entriesMs, untried, work }: PoolReport): boolean => (entriesMs ?? untried ?? work) !== undefined;
 
 /** The pool is written in a version that the host's program cannot read: the new program is the cure. */
 const isTooOldFor = ({ alarm }: PoolReport): boolean => alarm?.startsWith("HS_VAULT_FORMAT") === true;
@@ -112,9 +118,16 @@ function obstacles(
   pools: readonly PoolFormat[],
   { own, heirs, next }: Next,
 ): readonly string[] {
+  // Old proxies may be the reason why no host gets as far as to serve.
+  const isCured = (pool: string): boolean =>
+    next?.type === "update" &&
+    next.kind === "proxy" &&
+    nodes.some((node) => node.pools.some((report) => report.pool === pool && mayTakeLong(report)));
   return [
     ...nodes.flatMap((node) => obstaclesAt(node, own)),
-    ...pools.filter(({ primary }) => primary === null).map(({ pool }) => `no host serves pool ${pool}`),
+    ...pools
+      .filter(({ pool, primary }) => primary === null && !isCured(pool))
+      .map(({ pool }) => `no host serves pool ${pool}`),
     ...heirs.flatMap((pool) => withoutSuccessor(pool, next)),
     ...heirs.flatMap(rejectedEntries),
   ];

@@ -894,3 +894,14 @@ test("a vault that is being moved is neither lost nor foreign to the hosts", () 
     ["warning", expect.stringMatching(/^all hosts run with the vault \w+, and .* names another one, e+$/)],
   ]);
 });
+
+test("the doctor does not advise to wait for a schema entry that proxies of 0.1.0 would interrupt", () => {
+  const pools = [{ ...status.pools[0]!, state: "taking-over" as const, trouble: "host-b runs schema entry 2" }];
+  const mendWith = (version: string): string | null | undefined => {
+    const proxies = status.proxies.map((proxy) => ({ ...proxy, version }));
+    return found(facts({ status: { ...status, pools, proxies } })).find(({ text }) => text.includes("taken over"))
+      ?.mend;
+  };
+  expect(mendWith("0.1.0")).toContain("upgrade the proxies now");
+  expect(mendWith("0.3.0")).toMatch(/^wait/);
+});

@@ -30,6 +30,14 @@ test("--dry-run says how long writes would wait", async () => {
   expect(nodes.toldOf("handover")).toMatchObject([{ body: { to: null, dryRun: true } }]);
 });
 
+test("--dry-run counts the schema entries of the next host, of which an older primary knows nothing", async () => {
+  const standby = nodes.reports.get("host-b")?.pools[0];
+  nodes.report("host-b", { ...standby, entriesMs: 30_000 });
+  expect((await switchover("--dry-run")).out).toContain("writes would wait for about 30005 ms");
+  nodes.report("host-b", { ...standby, untried: "it still tries schema entry long" });
+  expect((await switchover("--dry-run")).err).toContain("host-b: it still tries schema entry long");
+});
+
 test("--dry-run promises no short pause while the vault is full", async () => {
   const serving = nodes.reports.get("host-a")?.pools[0];
   nodes.report("host-a", { ...serving, writesRefused: "HS_VAULT_FULL: 7 bytes are free" });

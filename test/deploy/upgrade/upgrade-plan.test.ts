@@ -75,6 +75,19 @@ describe("what is left to do", () => {
     expect(found.inTheWay).toEqual([]);
   });
 
+  test.each<Partial<PoolReport>>([{ entriesMs: 30_000 }, { untried: "it still tries schema entry long" }])(
+    "proxies of 0.1.0 come before the primary if a standby has schema entries to run: %o",
+    (entries) => {
+      const found = plan(primary("host-a", OLD), host("host-b", entries), proxy("proxy-1", OLD));
+      expect(steps(found)).toEqual(["proxy-1", "host-a", "finish main 1-2"]);
+    },
+  );
+
+  test("a pool that such proxies keep from being served is no obstacle to their upgrade", () => {
+    const found = plan(host("host-a", { entriesMs: 30_000 }), host("host-b", {}), proxy("proxy-1", OLD));
+    expect([steps(found), found.inTheWay]).toEqual([["proxy-1"], []]);
+  });
+
   test("first of all a host that an old program keeps out of a pool since the upgrade was finished", () => {
     const alarm = "HS_VAULT_FORMAT: record 7 has format version 2, but this program reads 1";
     const found = plan(primary("host-a", {}, { format: 2 }), host("host-b", {}, OLD), host("host-c", { alarm }, OLD));

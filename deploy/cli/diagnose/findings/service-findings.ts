@@ -9,6 +9,7 @@ import {
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
 import { ENTRY_FAILED, ineligibilityOf, maxLagMsOf, vaultProblemOf } from "../../../../shared/wire/eligibility.ts";
+import { replacesBusyHosts } from "../../../../shared/wire/release-name.ts";
 import { stuckAtOf } from "../../../../shared/wire/stranded.ts";
 import { isAsWanted } from "../../cluster/cluster-status.ts";
 import { onlyAtText } from "../../cluster/merged-view.ts";
@@ -89,7 +90,8 @@ const stranded = (facts: DoctorFacts): readonly Finding[] =>
     ),
   );
 
-function served({ id }: Pick<PoolStatus, "id">, { status }: DoctorFacts): readonly Finding[] {
+function served({ id }: Pick<PoolStatus, "id">, facts: DoctorFacts): readonly Finding[] {
+  const { status } = facts;
   const pool = status.pools.find((one) => one.id === id);
   if (pool?.state === "failing") {
     const advice = `${PROGRAM_STARTS}. The log of ${pool.primary} has its output`;
@@ -106,7 +108,11 @@ function served({ id }: Pick<PoolStatus, "id">, { status }: DoctorFacts): readon
   if (pool?.state === "read-only") return [refusing(pool)];
   if (pool?.state === "taking-over") {
     const what = pool.trouble === null || pool.trouble === undefined ? "" : `: ${pool.trouble}`;
-    const advice = "wait: it serves when that is done. Every other host would have to begin it anew";
+    const impatient = status.proxies.filter(({ version }) => replacesBusyHosts(version)).map((proxy) => proxy.id);
+    const advice =
+      impatient.length > 0 && status.maintenance === null
+        ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`
+        : "wait: it serves when that is done. Every other host would have to begin it anew";
     return [passingError(SUBJECT, `pool ${id} is being taken over${what}`, advice)];
   }
   const text = `pool ${id} is not served: its state is ${pool?.state ?? "unknown"}`;
@@ -121,7 +127,9 @@ function served({ id }: Pick<PoolStatus, "id">, { status }: DoctorFacts): readon
         ? "No other host can take over now: correct that on one of them if it is gone for good"
         : `If it is gone for good, hotspare failover --pool ${id} lets another host take over at once; no acknowledged write is lost`;
     const advice = `start ${pool.awaits}, or see its log. ${others}`;
-    const follows = [[trouble.maintenance]];
+    // A host that runs needs no start. If another finding says that nodes cannot reach it, that is the cause.
+    const runs = respondingHosts(facts).some(({ host }) => host.id === pool.awaits);
+    const follows = [[...(runs ? [trouble.node(pool.awaits)] : []), trouble.maintenance]];
     return [passingError(SUBJECT, `pool ${id} is not served: ${pool.trouble}`, advice, { follows })];
   }
   const causes = [trouble.network, trouble.behind(id), trouble.vault, ...unwritablePrimary(pool), trouble.heirless(id)];
