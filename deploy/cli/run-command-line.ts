@@ -144,6 +144,7 @@ const HINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "commander.excessArguments": {
     switchover: "Name the host with --to",
     failover: "Name the host with --to",
+    jobs: "Operations are options, such as --retry <name>",
     restore: "Name the new file with --to",
     up: 'Put the whole command of --run into quotes: --run "node server.js"',
   },

@@ -33,6 +33,7 @@ describe("the border of the command line", () => {
     [["config", "check", "--confgi", "x"], "Did you mean --config?"],
     [["version", "extra"], "too many arguments"],
     [["switchover", "host-b"], "Name the host with --to"],
+    [["jobs", "retry", "mail"], "such as --retry <name>"],
     [["up", "--run", "node", "server.js"], 'into quotes: --run "node server.js"'],
     [["stop"], "unknown command 'stop'. Ctrl-C ends hotspare up"],
     [["-v"], "The version is shown by --version"],

@@ -82,6 +82,7 @@ async function run(file: string, options: ImportOptions, context: CommandContext
   try {
     const problems = findProblems(source, options.without);
     if (!options.json) for (const line of problems.flatMap(problemLines)) context.warn(line);
+    if (!options.json && source.caution !== null) context.warn(source.caution);
     const host = findHost(config, options.host ?? pool.preferred[0] ?? "");
     const app = await loadApp(appName(options.app ?? pool.app), dirname(config.file));
     await importInto({ config, pool, host, app }, source, options, context);
@@ -195,6 +196,6 @@ function tell(
   const { slot, lsn, epoch } = published;
   context.print(`pool ${pool.id} has ${rows} rows: slot ${slot}, LSN ${lsn}, epoch ${epoch}, with a checkpoint`);
   context.print(
-    `Next: run hotspare host --id ${host.id} --config ${place.config.file}; the host takes the pool over by itself`,
+    `Next: run hotspare host --id ${host.id} --config ${place.config.file}; the host takes the pool over by itself. If all nodes are on this machine, hotspare up --folder ${dirname(place.config.file)} starts them`,
   );
 }

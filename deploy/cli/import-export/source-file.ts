@@ -37,6 +37,8 @@ export class SourceFile {
   readonly file: string;
   readonly pool: PoolId;
   readonly database: DatabaseSync;
+  /** What people should know if the file is a plain copy; `null`: such a copy would be complete. */
+  readonly caution: string | null;
   readonly #stamp: string;
 
   /** @throws {HotspareError} HS_IMPORT_REFUSED if it is not a database, or is being changed. */
@@ -45,6 +47,7 @@ export class SourceFile {
     this.pool = pool;
     const isLogged = this.#requireDatabase();
     this.#requireFinished();
+    this.caution = isLogged ? `The file is in WAL mode. If it lacks its newest rows, ${this.#leftBehind()}` : null;
     this.#stamp = stampOf(file);
     this.database = this.#open(isLogged);
   }
@@ -114,7 +117,8 @@ export class SourceFile {
   #requireFinished(): void {
     for (const ending of ["-wal", "-journal"]) {
       if ((statSync(`${this.file}${ending}`, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
-      const heal = "stop the program that uses it. If there is none, open and close it once with sqlite3";
+      const copy = `sqlite3 ${basename(this.file)} ".backup copy.db"`;
+      const heal = `stop the program that uses it. If there is none, open and close it once with sqlite3. To try it while the program runs, use a copy: ${copy}`;
       throw this.refusal(`${this.file}${ending} contains changes that are not in the file yet: ${heal}`);
     }
   }

@@ -71,7 +71,10 @@ function query(file: string, select: string): readonly Readonly<Record<string, S
     statement.setReadBigInts(true);
     return statement.all();
   } catch (error) {
-    throw new HotspareError("HS_USAGE", { reason: `the query failed: ${reasonOf(error)}` }, { cause: error });
+    const reason = reasonOf(error).includes("readonly database")
+      ? "hotspare sql only reads. The application writes, and hotspare undo puts deleted rows back"
+      : `the query failed: ${reasonOf(error)}`;
+    throw new HotspareError("HS_USAGE", { reason }, { cause: error });
   } finally {
     db.close();
   }

@@ -428,7 +428,8 @@ describe("hotspare import refuses", () => {
     open.close();
     expect(err).toContain(`${source}-wal contains changes that are not in the file yet`);
     expect(code).toBe(65);
-    expect((await importFile("--dry-run")).code).toBe(0);
+    const tried = await importFile("--dry-run");
+    expect(tried).toMatchObject({ code: 0, err: expect.stringContaining("was source.db-wal left behind?") });
     expect(readdirSync(pool.folder).filter((name) => name.startsWith("source.db"))).toEqual(["source.db"]);
   });
 

@@ -35,6 +35,8 @@ const OTHERS_AFTER_MS = 1500;
 /** A host that stops hands its pools over within this time, or not at all. */
 const HANDOVER_MS = 15_000;
 
+const KEPT = "no standby could serve with this code, so the serving host goes on with the code before it";
+
 export class AppRenewal {
   readonly #options: AppRenewalOptions;
   readonly #ready = new Set<WatchedHost>();
@@ -93,7 +95,9 @@ export class AppRenewal {
     const others = left.filter((host) => !serving.includes(host));
     const renewed = others.filter((host, at) => this.#start(host, "SIGKILL", at === 0 ? 0 : OTHERS_AFTER_MS));
     if (renewed.length > 0 && serving.length > 0) {
-      if (!(await this.#isOneReady(renewed)) || !(await this.#canOneServe(renewed))) return;
+      const isReady = await this.#isOneReady(renewed);
+      if (!isReady && this.#changed === null) this.#options.note(KEPT);
+      if (!isReady || !(await this.#canOneServe(renewed))) return;
     }
     await this.#renewServing(serving);
   }
@@ -151,7 +155,7 @@ export class AppRenewal {
       const found = await successors();
       if (found === "ready") return true;
       if (found === "never") {
-        note("no standby could serve with this code, so the serving host goes on with the code before it");
+        note(KEPT);
         return false;
       }
       await sleep(clock, LOOK_MS);
