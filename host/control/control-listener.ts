@@ -123,10 +123,15 @@ type OfProxies = "gossip" | "look" | "certificate";
 function handlers(options: ControlListenerOptions): Required<Omit<MessageHandlers, OfProxies>> {
   const { state, main, metrics, clock, onRevision, invitations } = options;
   return {
-    heartbeat: async ({ bootId, originMs, clock: deviation = null, revision, poolsVersion }, from, receivedMs) => {
+    heartbeat: async (
+      { bootId, originMs, clock: deviation = null, revision, poolsVersion, isUnreached },
+      from,
+      receivedMs,
+    ) => {
       // A message without a boot id may be an old one that is repeated.
       if (bootId !== null) {
         state.recordClockOffset(from, deviation, clock.monotonicMs());
+        state.recordReach(from, isUnreached !== true, clock.monotonicMs());
         metrics.recordPeer(from, clock.monotonicMs());
       }
       if (state.isBehind(revision)) onRevision();

@@ -18,6 +18,7 @@ import { addPoolVersion, NO_VERSIONS, poolChangesSince, poolsVersionOf } from ".
 import type { CertificateConcern } from "../../shared/wire/message-fields.ts";
 import type { HostReport, PoolReport } from "../../shared/wire/reports.ts";
 import type { ControlSettings, HostIdentity, VaultProbe } from "./control-messages.ts";
+import { ProxyReach } from "./proxy-reach.ts";
 import { RECORD_FORMATS } from "../../shared/formats/journal/record-versions.ts";
 import { MICROS_PER_MS } from "../../shared/runtime/write-tick.ts";
 
@@ -45,6 +46,7 @@ export class ControlState {
   #lostPools: readonly string[] | null = null;
   #backups: readonly BackupReport[] = [];
   #certificates: CertificateConcern[] = [];
+  readonly #reach = new ProxyReach();
   #settings: ControlSettings;
   #tickedMs: number | null = null;
   /** The machine was suspended until then: what did not happen meanwhile is nobody's fault. */
@@ -122,6 +124,11 @@ export class ControlState {
     this.#stepQuarantine({ type: "heard", from, deviation }, nowMs);
   }
 
+  /** Records whether a proxy reaches this host's data address. That does not count before the host has opened a pool. */
+  recordReach(from: NodeId, reaches: boolean, nowMs: number): void {
+    this.#reach.record(from, reaches || this.#pools.pools.length === 0, nowMs);
+  }
+
   /** How far this host's clock is ahead of the median, as each recently heard node sees it. */
   clockDeviations(): ReadonlyMap<string, ClockOffset> {
     return new Map([...this.#quarantine.reports].map(([from, { deviation }]) => [from, deviation]));
@@ -149,6 +156,7 @@ export class ControlState {
     const { probe } = this.#probe;
     const isOpen = (id: string): boolean => pools.some(({ pool }) => pool === id);
     const opening = this.#settings.pools.filter((id) => !isOpen(id) && this.takesPart(id));
+    const unreachedBy = this.#reach.missing(nowMs);
     return {
       ...identity,
       ...this.#settings.configReport,
@@ -159,6 +167,7 @@ export class ControlState {
       ...poolsVersionOf(this.#versions),
       quarantined: this.#quarantine.reason,
       duplicate: this.#duplicate,
+      ...(unreachedBy.length > 0 && { unreachedBy }),
       ...(this.#lostPools !== null && { lostPools: [...this.#lostPools] }),
       ...(this.#backups.length > 0 && { backups: [...this.#backups] }),
       ...(this.#certificates.length > 0 && { certificates: this.#certificates }),

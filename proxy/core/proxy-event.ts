@@ -73,7 +73,8 @@ export type ProxyEvent =
   | { readonly type: "own"; readonly own: SelfReport };
 
 export type ProxyEffect =
-  | { readonly type: "probe"; readonly host: NodeId; readonly bootId: string | null }
+  /** `isUnreached`: its data address does not answer. The host passes that on to a primary that looks for a successor. */
+  | { readonly type: "probe"; readonly host: NodeId; readonly bootId: string | null; readonly isUnreached?: true }
   | { readonly type: "probeData"; readonly host: NodeId }
   | { readonly type: "promote"; readonly pool: PoolId; readonly order: PendingOrder }
   | {

@@ -12,7 +12,14 @@ import { stepGossip, type GossipEvent } from "./gossip/gossip.ts";
 import { newGossipState, type GossipRules, type GossipState } from "./gossip/gossip-state.ts";
 import { serves } from "./failover/primary-opinion.ts";
 import { hostLoad } from "./failover/host-load.ts";
-import { healthWakeMs, newHostHealth, stepHealth, type HealthEvent, type HostHealth } from "./health/host-health.ts";
+import {
+  isUnreached,
+  healthWakeMs,
+  newHostHealth,
+  stepHealth,
+  type HealthEvent,
+  type HostHealth,
+} from "./health/host-health.ts";
 import {
   decisionEvents,
   largeCommitEvents,
@@ -173,9 +180,11 @@ function stepHosts(
 }
 
 /** Binds a probe to the process that answered last by its boot id. After a failure it is unknown whether that process is alive. */
-function probeEffect({ host, report, control }: HostHealth, effect: "probe" | "probeData"): ProxyEffect {
+function probeEffect(health: HostHealth, effect: "probe" | "probeData"): ProxyEffect {
+  const { host, report, control } = health;
   if (effect === "probeData") return { type: "probeData", host };
-  return { type: "probe", host, bootId: control.lastFailure === null ? (report?.body.bootId ?? null) : null };
+  const bootId = control.lastFailure === null ? (report?.body.bootId ?? null) : null;
+  return { type: "probe", host, bootId, ...(isUnreached(health) && { isUnreached: true }) };
 }
 
 function healthEvent(event: ProxyEvent, host: NodeId): HealthEvent | null {

@@ -35,14 +35,17 @@ export class Heartbeats {
   readonly #options: HeartbeatOptions;
   /** The last whole report of each host, so that it needs to send only what has changed since. */
   readonly #reports = new Map<NodeId, HostReport>();
+  readonly #unreached = new Set<NodeId>();
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
   }
 
-  /** @param bootId the process that sent the last report. */
-  async send({ id: host, control: address }: HostConfig, bootId: string | null): Promise<void> {
+  /** @param bootId the process that sent the last report. @param isUnreached its data address does not answer. */
+  async send({ id: host, control: address }: HostConfig, bootId: string | null, isUnreached = false): Promise<void> {
     const { clock, signal, onEvent, protocols, tlsRefusals } = this.#options;
+    if (isUnreached) this.#unreached.add(host);
+    else this.#unreached.delete(host);
     const sentMs = clock.monotonicMs();
     const result = (await this.#findMoved(host, bootId)) ?? (await this.#askKnown(host, address, bootId));
     if (signal.aborted) return;
@@ -98,7 +101,8 @@ export class Heartbeats {
     const askedMs = clock.monotonicMs();
     // Without the boot id the host ignores the value.
     const deviation = asked.bootId === null ? null : clocks.deviationOf(to);
-    const body = { ...asked, originMs: clock.wallMs(), clock: deviation, revision: revision() };
+    const unreached = this.#unreached.has(to) && ({ isUnreached: true } as const);
+    const body = { ...asked, ...unreached, originMs: clock.wallMs(), clock: deviation, revision: revision() };
     const result = await transport.send("heartbeat", { to, address, body, timeoutMs: timeoutMs(), signal });
     if (result.type === "answer") {
       const { receivedMs, sentMs } = result.answer;

@@ -40,7 +40,7 @@ export class ProbeDispatcher {
     const to = this.#options.addresses.of(inquiry.host);
     switch (inquiry.type) {
       case "probe":
-        return this.#heartbeats.send(to, inquiry.bootId);
+        return this.#heartbeats.send(to, inquiry.bootId, inquiry.isUnreached);
       case "probeData":
         return this.#dataProbes.send(inquiry.host);
       case "askVote":

@@ -77,6 +77,10 @@ export function vaultProblemOf({ probe }: HostReport, freshMs: number): string |
     : "it cannot write to the vault";
 }
 
+/** Returns why requests would not arrive at the host; `null`: they would. Proxies judge that by their own probes. */
+export const unreachedProblemOf = ({ unreachedBy }: HostReport): string | null =>
+  unreachedBy === undefined ? null : `${unreachedBy.join(", ")} cannot connect to its address for requests (listen)`;
+
 /** Returns whether the host distrusted its own clock in its last report. */
 export const isQuarantined = ({ quarantined }: Pick<HostReport, "quarantined">): boolean =>
   (quarantined ?? null) !== null;

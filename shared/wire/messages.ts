@@ -57,6 +57,8 @@ export const HeartbeatRequest = Type.Object({
   revision: Type.Optional(Count),
   /** The version of the pools that the sender has of this host; absent: it needs all pools. */
   poolsVersion: Type.Optional(Hex128),
+  /** From a proxy: it cannot connect to the address at which the receiver takes requests. */
+  isUnreached: Type.Optional(Type.Literal(true)),
 });
 
 export const HeartbeatAnswer = Type.Object({

@@ -114,6 +114,8 @@ export const HostReport = Type.Object({
   quarantined: Type.Optional(orNull(Text)),
   /** Where another process uses this host's id, and where this one runs; `null` or absent: there is none. */
   duplicate: Type.Optional(orNull(Text)),
+  /** The proxies that cannot connect to the host's data address, if they are most. Absent: they can, or an older host. */
+  unreachedBy: Type.Optional(Type.Array(Id, { maxItems: 1024 })),
   /** Pools with data in the vault that no configuration names; absent: an older host, or it has not looked yet. */
   lostPools: Type.Optional(Type.Array(Id, { maxItems: 32 })),
   /** Backups that the host makes; absent: none. */

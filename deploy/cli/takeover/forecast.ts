@@ -3,7 +3,12 @@
  * over, and whether enough nodes would be left to agree. Pure.
  */
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { isQuarantined, ineligibilityOf, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
+import {
+  isQuarantined,
+  ineligibilityOf,
+  unreachedProblemOf,
+  vaultProblemOf,
+} from "../../../shared/wire/eligibility.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import {
   excludedHosts,
@@ -175,7 +180,9 @@ function order(
   left: readonly HostReply[],
   { config, snapshot, carriers }: Course,
 ): readonly HostHealth[] {
-  const healths = left.flatMap(({ host, report }) => (report === null ? [] : [healthOf(host.id, report)]));
+  const healths = left.flatMap(({ host, report }) =>
+    report === null || unreachedProblemOf(report) !== null ? [] : [healthOf(host.id, report)],
+  );
   const rules = {
     pool,
     ...homeRulesOf(config, pool),
@@ -238,7 +245,10 @@ function unfitText(pool: PoolId, { host, report, reason }: HostReply, { config, 
   const { storageFreshMs, hangMs } = failoverSettings(config);
   const rules = { pool, vaultId: config.vault.id, hangMs };
   return (
-    ineligibilityOf(report, rules) ?? vaultProblemOf(report, storageFreshMs) ?? "candidate: false in the configuration"
+    ineligibilityOf(report, rules) ??
+    unreachedProblemOf(report) ??
+    vaultProblemOf(report, storageFreshMs) ??
+    "candidate: false in the configuration"
   );
 }
 

@@ -8,6 +8,7 @@
 import {
   isQuarantined,
   ineligibilityOf,
+  unreachedProblemOf,
   vaultProblemOf,
   type EligibilityRules,
 } from "../../../shared/wire/eligibility.ts";
@@ -57,6 +58,7 @@ function judge(replies: RankedHost, rules: SuccessorRules): Candidate {
   const unfit =
     rules.offline(host) ??
     ineligibilityOf(report, rules) ??
+    unreachedProblemOf(report) ??
     entry?.untried ??
     vaultProblemOf(report, rules.storageFreshMs) ??
     lagReason(entry?.lagMs ?? 0, rules);

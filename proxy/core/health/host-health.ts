@@ -231,6 +231,10 @@ function verdictOf(health: HostHealth, nowMs: number, settings: FailoverSettings
   return control.answers === 0 ? { type: "unknown" } : { type: "up" };
 }
 
+/** Returns whether the host answers heartbeats, but not at its data address. Its verdict keeps the first reason, which may be another. */
+export const isUnreached = ({ verdict, control, data }: HostHealth): boolean =>
+  verdict.type === "down" && control.answers > 0 && control.lastFailure === null && data.lastFailure !== null;
+
 function downReason(health: HostHealth, nowMs: number, settings: FailoverSettings): DownReason | null {
   const silentMs = isPrompt(health.promptness, nowMs, settings) ? settings.promptSilentMs : settings.silentMs;
   const control = estimatorState(health.control, nowMs, { ...settings, silentMs });

@@ -102,3 +102,19 @@ it("the control thread ends a quarantine by itself when no node reports the cloc
   ]);
   expect(known.clockDeviations().size).toBe(0);
 });
+
+it("the control thread reports proxies that cannot reach the data address, if they are most and it lasts", () => {
+  const { state: known } = state(0);
+  const hear = (nowMs: number, ...reach: boolean[]): readonly string[] | undefined => {
+    for (const [at, reaches] of reach.entries()) known.recordReach(`proxy-${at + 1}` as typeof PROXY, reaches, nowMs);
+    return known.report(nowMs).unreachedBy;
+  };
+  // It does not listen yet.
+  expect([hear(0, false, false, false), hear(3000, false, false, false)]).toEqual([undefined, undefined]);
+  known.setPools([STANDBY], 3000);
+  expect([hear(4000, false, true, true), hear(7000, false, false, true)]).toEqual([undefined, undefined]);
+  expect(hear(9000, false, false, true)).toEqual(["proxy-1", "proxy-2"]);
+  expect(hear(9100, false, true, true)).toBeUndefined();
+  expect(hear(15_000, false)).toEqual(["proxy-1"]);
+  expect(hear(21_000)).toBeUndefined();
+});
