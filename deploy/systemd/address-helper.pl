@@ -119,6 +119,7 @@ sub serve {
         listen_to($address) if defined $address->{ear} && vec($ready, fileno $address->{ear}, 1);
     }
     if (now() - $heard > SILENCE) {
+        $_->{lapsed} ||= $_->{held} for values %known;
         drop($_) for values %known;
         end_rules();
     }
@@ -206,6 +207,9 @@ sub want {
         my $address = $known{$ip} //= { %{ $wanted{$ip} }, mode => 'watch' };
         my ($mode, $round) = @{ $wanted{$ip} }{qw(mode round)};
         if ($mode eq 'watch') {
+            # The address went while the proxy stood still. The kernel sends resets only from one that it has, so it
+            # gets it back for this moment, without an announcement.
+            $address->{held} ||= !change(NEWADDR, CREATE_NEW, $address) if delete $address->{lapsed};
             reset_connections($address) if $address->{held};
             drop($address);
         }
@@ -286,7 +290,7 @@ sub hold {
     }
     return lose($address, $error) if $error;
     @$address{qw(held renewal)} = (1, now() + RENEWAL);
-    delete @$address{qw(problem rival)};
+    delete @$address{qw(problem rival lapsed)};
     @$address{qw(ear taken)} = (ear_for($address), now());
     announce_anew($address) if $address->{mode} ne 'finish';
 }

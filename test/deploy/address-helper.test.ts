@@ -71,6 +71,11 @@ class Machine {
     });
     await until(() => existsSync(this.socket));
     await until(async () => await this.#connect());
+    this.resume();
+  }
+
+  resume(): void {
+    this.pause();
     this.#timer = setInterval(() => this.#proxy?.write(`1 ${this.#wanted}\n`), BETWEEN_MS);
   }
 
@@ -273,9 +278,11 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
     await machine(first).says(ip, /^shared:/);
   });
 
-  it.each(IPS)(
-    "lets clients hear that their connection has ended when another machine has the address (%s)",
-    async (version, ip, mask) => {
+  it.each(
+    IPS.flatMap((one) => [[one[0], "runs", one[1], one[2]] as const, [one[0], "stood still", one[1], one[2]] as const]),
+  )(
+    "lets clients hear that their connection has ended when another machine has the address (%s, its proxy %s)",
+    async (version, proxy, ip, mask) => {
       const listener = version === "IPv4" ? "" : "V6Only => 0, ";
       const library = "IO::Socket::IP";
       const code = (text: string): string => `use ${library}; ${text.replaceAll("IO::Socket::INET", library)}`;
@@ -294,10 +301,16 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
       let heard = "";
       silent.stdout?.on("data", (bytes: Buffer) => void (heard += String(bytes)));
       await until(() => lan.run("first", "ss", "-tnH", "state", "established").includes(":40001"));
+      if (proxy === "stood still") {
+        machine(first).pause();
+        await until(() => !machine(first).has(ip));
+      }
       machine(second).want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
       await machine(second).says(ip, "held");
       machine(first).want(`${ip}${mask} eth0 watch 1 0.0.0.0`);
+      machine(first).resume();
       await until(() => heard === "Connection reset by peer");
+      await until(() => !machine(first).has(ip));
       for (const child of [server, client, silent]) child.kill("SIGKILL");
     },
   );
