@@ -20,8 +20,13 @@ export interface UnconfiguredPoolWatchOptions {
 }
 
 const GAP_MS = 10 * 60_000;
-/** While other hosts still have a pool that this one does not know, as after a change of the configuration. */
+/**
+ * While other hosts still have a pool that this one does not know, as after a change of the configuration, and at first while it
+ * reports one: somebody may be moving it away, and waits for the report to end.
+ */
 const UNSETTLED_GAP_MS = 10_000;
+/** In a bucket each look costs money. */
+const EAGER_LOOKS = 90;
 /** How often the host compares the pools of its configuration with those of its last look. */
 const COMPARE_MS = 2000;
 
@@ -29,6 +34,8 @@ export class UnconfiguredPoolWatch {
   readonly #options: UnconfiguredPoolWatchOptions;
   readonly #abort = new AbortController();
   #told: readonly string[] = [];
+  /** Looks in a row that have found a pool with data. */
+  #findings = 0;
 
   constructor(options: UnconfiguredPoolWatchOptions) {
     this.#options = options;
@@ -54,7 +61,7 @@ export class UnconfiguredPoolWatch {
     }
   }
 
-  /** Returns whether no other host still has an unknown pool. */
+  /** Returns whether the next look can wait. */
   async #look(): Promise<boolean> {
     const { vault, known, log, onLook } = this.#options;
     const { found, opened } = await lookForPools(vault, known());
@@ -68,6 +75,7 @@ export class UnconfiguredPoolWatch {
     }
     this.#told = found.map(({ pool }) => pool);
     onLook(found.flatMap(({ pool, hasData }) => (hasData ? [pool] : [])));
-    return opened.length === 0;
+    this.#findings = found.some(({ hasData }) => hasData) ? this.#findings + 1 : 0;
+    return opened.length === 0 && (this.#findings === 0 || this.#findings > EAGER_LOOKS);
   }
 }

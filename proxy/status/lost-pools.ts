@@ -13,5 +13,8 @@ export function lostPools(
   return [...lost].filter((pool) => !pools.some(({ id }) => id === pool)).toSorted();
 }
 
-export const lostPoolText = (pool: string): string =>
-  `the vault still holds pool ${pool}, which no configuration names: hotspare doctor says how to get its data`;
+export const lostPoolsName = (pools: readonly string[]): string =>
+  `${pools.length === 1 ? "pool" : "the pools"} ${pools.join(", ")}`;
+
+export const lostPoolsText = (pools: readonly string[]): string =>
+  `the vault still holds ${lostPoolsName(pools)}, which no configuration names: hotspare doctor says how to get ${pools.length === 1 ? "its" : "their"} data`;

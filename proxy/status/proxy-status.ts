@@ -16,7 +16,7 @@ import { hostVaultProblem, writeProblem, type WriteProblem } from "./known-vault
 import { peerStateOf } from "../core/gossip/gossip.ts";
 import { candidates } from "../core/failover/candidates.ts";
 import { hostLoad } from "../core/failover/host-load.ts";
-import type { HostHealth, Verdict } from "../core/health/host-health.ts";
+import { isUnreached, type HostHealth, type Verdict } from "../core/health/host-health.ts";
 import type { ObservationContent } from "../core/gossip/observation.ts";
 import { reportedHost } from "./busy-workers.ts";
 import { backupStatus } from "./backup-status.ts";
@@ -261,7 +261,7 @@ function hostStatus(health: HostHealth, source: StatusSource): ProxyStatus["host
     id,
     ...own,
     health: verdict.type,
-    reason: "reason" in verdict ? verdict.reason : null,
+    reason: isUnreached(health) ? "data-unreachable" : "reason" in verdict ? verdict.reason : null,
     offline: exclusionReason(state.decisions, id),
     ...(isKnown ? clockStatus(id, clocks, isDown ? null : (report?.body.quarantined ?? null)) : UNKNOWN_CLOCK),
     version: report?.body.version ?? null,

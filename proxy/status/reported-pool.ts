@@ -8,6 +8,7 @@ export type ReportedPool = Parameters<typeof enteringText>[0][number] &
   Parameters<typeof brokenProgram>[0] & {
     readonly slot: number;
     readonly lagMs: number;
+    readonly entriesMs?: number | undefined;
     readonly jobs?: JobReport | undefined;
   };
 
@@ -27,7 +28,12 @@ export function reportedPool(reports: readonly ReportedPool[], { state, primary,
     state: entering === null ? (problem?.state ?? (broken === null ? state : "failing")) : "taking-over",
     primary,
     slot: own?.slot ?? null,
-    standbys: standbys.map(({ host, slot, lagMs }) => ({ host, slot, lagMs })),
+    standbys: standbys.map(({ host, slot, lagMs, entriesMs }) => ({
+      host,
+      slot,
+      lagMs,
+      ...(entriesMs !== undefined && { entriesMs }),
+    })),
     trouble: entering ?? problem?.trouble ?? (broken === null ? null : `${primary}: ${broken}`),
     jobs: own?.jobs ?? null,
     program: own?.program ?? null,

@@ -22,7 +22,15 @@ const PoolStatus = Type.Object({
   epoch: Type.Number(),
   primary: orNull(Type.String()),
   slot: orNull(Type.Number()),
-  standbys: Type.Array(Type.Object({ host: Type.String(), slot: Type.Number(), lagMs: Type.Number() })),
+  /** `entriesMs`: how long the schema entries take that the host would run first; absent: none takes long. */
+  standbys: Type.Array(
+    Type.Object({
+      host: Type.String(),
+      slot: Type.Number(),
+      lagMs: Type.Number(),
+      entriesMs: Type.Optional(Type.Number()),
+    }),
+  ),
   parked: Type.Number(),
   /** The host that would take the pool over if its primary failed now; `null`: none could. */
   next: Type.Optional(orNull(Type.String())),

@@ -71,7 +71,8 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
   const answers = await Promise.all(
     config.proxies.map(async ({ id, admin }) => ({ id, ...(await askProxy(config, { id, admin }, asking)) })),
   );
-  const hidden = await hiddenProxies(config, answers, asking);
+  const unheard = answers.flatMap(({ id, view }) => (view === null ? [id] : []));
+  const hidden = await hiddenProxies(config, unheard, asking);
   const asked = answers.map((one) => ({ ...one, reason: hidden.get(one.id) ?? one.reason }));
   const views = asked.flatMap(({ view }) => view ?? []);
   const chosen =
@@ -131,14 +132,12 @@ function heardOf(
  * Returns why nobody here can ask some of the silent proxies: they run on other machines, with the admin address on loopback. So
  * their silence says nothing about them.
  */
-async function hiddenProxies(
+export async function hiddenProxies(
   config: Config,
-  answers: readonly (Asked & { readonly id: string })[],
-  { clock }: StatusQuery,
+  unheard: readonly string[],
+  { clock }: Pick<StatusQuery, "clock">,
 ): Promise<ReadonlyMap<string, string>> {
-  const silent = config.proxies.filter(
-    ({ id, admin }) => isLoopback(admin.host) && answers.some((one) => one.id === id && one.view === null),
-  );
+  const silent = config.proxies.filter(({ id, admin }) => isLoopback(admin.host) && unheard.includes(id));
   if (silent.length === 0) return new Map();
   const own = await nodesOnThisMachine({ ...config, hosts: [], proxies: silent }, thisMachine(clock));
   return new Map(

@@ -18,7 +18,7 @@ import { copyText, RESUME } from "../../../proxy/status/copy-text.ts";
 import { backupText } from "../../../proxy/status/backup-status.ts";
 import type { BackupStatus } from "../../../proxy/status/status-view.ts";
 import { issuedTexts } from "../../../proxy/status/issued-certificates.ts";
-import { lostPools, lostPoolText } from "../../../proxy/status/lost-pools.ts";
+import { lostPools, lostPoolsText } from "../../../proxy/status/lost-pools.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { maintenanceText } from "../cluster/maintenance-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
@@ -55,7 +55,7 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
     `${bold(`cluster ${status.cluster}`)}${source}`,
     ...(status.copyOf ? [yellow(`${copyText(status.copyOf)} until ${RESUME}`)] : []),
     ...maintenance,
-    ...lost.map((pool) => yellow(safeText(lostPoolText(pool)))),
+    ...(lost.length === 0 ? [] : [yellow(safeText(lostPoolsText(lost)))]),
     ...(status.untold ?? []).map((text) => yellow(safeText(`people could not be told: ${text}`))),
     ...tables,
     ...memberLines(status, look),

@@ -6,6 +6,7 @@ import { type Config, type ProxyConfig } from "../../../shared/config/settings/c
 import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
 import { askJson } from "../cluster/ask-json.ts";
+import { hiddenProxies } from "../cluster/cluster-status.ts";
 import { summarizeEvent } from "./log-summary.ts";
 import type { ClusterEvent, UnavailableSource } from "./cluster-event.ts";
 import { EventStream } from "./event-stream.ts";
@@ -42,8 +43,15 @@ const TIMEOUT_MS = 2000;
 const RETRY_MS = 1000;
 
 /** Returns all events that the proxies still keep. A silent proxy is part of the result. */
-export async function readProxyEvents({ proxies, cluster }: Config, asking: Asking): Promise<ProxyEvents> {
-  const asked = await Promise.all(proxies.map((proxy) => askProxy(proxy, cluster, asking)));
+export async function readProxyEvents(config: Config, asking: Asking): Promise<ProxyEvents> {
+  const { proxies, cluster } = config;
+  const answers = await Promise.all(proxies.map((proxy) => askProxy(proxy, cluster, asking)));
+  const unheard = proxies.filter((_, at) => answers[at]?.silent.length !== 0).map(({ id }) => id);
+  const hidden = await hiddenProxies(config, unheard, asking);
+  const asked = answers.map((answer, at) => {
+    const reason = hidden.get(proxies[at]?.id ?? "");
+    return reason === undefined ? answer : { ...answer, silent: answer.silent.map((one) => ({ ...one, reason })) };
+  });
   return {
     events: asked.flatMap(({ events }) => events),
     silent: asked.flatMap(({ silent }) => silent),

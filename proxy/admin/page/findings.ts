@@ -7,6 +7,7 @@ import { backupText, LATE_BACKUP_CURE } from "../../status/backup-status.ts";
 import type { AddressStatus } from "../../status/address-status.ts";
 import { RESTING, RESUME } from "../../status/copy-text.ts";
 import type { ProxyStatus } from "../../status/proxy-status.ts";
+import { spanText } from "../../status/time-text.ts";
 import { certificateFindings } from "./certificate-findings.ts";
 import { bad, namesOf, step, warn, withEvents, type Finding, type Step } from "./finding.ts";
 import { jobFindings } from "./job-findings.ts";
@@ -58,8 +59,9 @@ function findingsOf(status: ProxyStatus, around: Around): readonly Finding[] {
     ...failing(status),
     ...causes,
     ...unserved(status, around).map(withEvents),
-    ...takingOver(status).map(withEvents),
+    // The pool that is being taken over may be the empty one in its place.
     ...lostFindings(status),
+    ...takingOver(status).map(withEvents),
     ...memberFindings(status),
     ...addresses(status).map(withEvents),
     ...withoutSuccessor(status, around),
@@ -91,7 +93,7 @@ function well({ pools, hosts }: ProxyStatus): Finding {
     detail:
       hosts.length < 2
         ? "There is no second host. If this one fails, requests wait until it is back."
-        : `${nextText(active)} within about a second. No acknowledged write would be lost.`,
+        : `${nextText(active)} ${whenText(active)}. No acknowledged write would be lost.`,
     steps: [],
   };
 }
@@ -104,6 +106,19 @@ function nextText(pools: readonly Pool[]): string {
   if (pools.length === 1) return `If it failed now, ${able} would take over`;
   if (isSame) return `If ${first?.primary} failed now, ${able} would take over`;
   return "If a host failed now, others would take over";
+}
+
+/** A standby that has caught up is this far behind at most, also in a bucket with the default `poll`. */
+const CAUGHT_UP_MS = 5000;
+
+/** By the slowest pool. */
+function whenText(pools: readonly Pool[]): string {
+  const next = pools.flatMap((pool) => pool.standbys.filter(({ host }) => host === pool.next));
+  const entriesMs = Math.max(0, ...next.map((standby) => standby.entriesMs ?? 0));
+  if (entriesMs > 0) return `after about ${spanText(entriesMs)} for new schema entries`;
+  return next.some(({ lagMs }) => lagMs > CAUGHT_UP_MS)
+    ? "after catching up with the journal"
+    : "within about a second";
 }
 
 /** A floating address that no proxy has, one that this machine could not take over, and one that is used twice. */
@@ -138,7 +153,7 @@ function vaultAway({ pools, members }: ProxyStatus): readonly Finding[] {
   const [away] = pools.filter(({ state }) => state === "vault-unavailable");
   if (away === undefined) return [];
   const effect =
-    "Writes wait for a while, and then fail with 503. So do reads, except those that accept the state of one host.";
+    "Writes fail, at once or after a wait. If hosts cannot read it either, so do reads, except those that accept the state of one host.";
   const look =
     members.length > 0
       ? step(
@@ -333,11 +348,17 @@ const bringBack = ({ id, offline }: Host): Step =>
   step(`Bring ${id} back online.`, `It takes no part: ${offline}`, `hotspare node online ${id}`);
 
 const startHost = ({ id, reason, version }: Host, { startCommand }: Around): Step =>
-  step(
-    version === null ? `Start ${id}.` : `Start ${id} again.`,
-    whyStart({ reason, version }),
-    startCommand("host", id),
-  );
+  reason === "data-unreachable"
+    ? step(
+        `Let the proxies reach ${id}.`,
+        "It runs, but they cannot connect to its address for requests. A firewall may be in the way.",
+        "hotspare doctor",
+      )
+    : step(
+        version === null ? `Start ${id}.` : `Start ${id} again.`,
+        whyStart({ reason, version }),
+        startCommand("host", id),
+      );
 
 /** A host that this proxy never heard of has no version. */
 function whyStart({ reason, version }: Pick<Host, "reason" | "version">): string {

@@ -1,4 +1,5 @@
 /** What is wrong with the data in the vault, on the page: pools that no configuration names, and members that do not vote. Pure. */
+import { lostPoolsName } from "../../status/lost-pools.ts";
 import type { ProxyStatus } from "../../status/proxy-status.ts";
 import { membersRemark, strangersHere } from "../../../shared/vault/members/member-states.ts";
 import { MAJORITY, MEMBERS } from "../../../shared/vault/members/register.ts";
@@ -7,13 +8,14 @@ import { bad, step, warn, type Finding } from "./finding.ts";
 /** After a rename in all copies of the configuration everything is served, and yet clients miss their data. */
 export function lostFindings({ lostPools }: ProxyStatus): readonly Finding[] {
   const because = "The doctor knows how much there is, and whether another pool has taken its place.";
-  return lostPools.map((pool) =>
+  if (lostPools.length === 0) return [];
+  return [
     warn(
-      `The vault still holds pool ${pool}, which no configuration names.`,
-      "Nobody serves its data. If the pool was renamed, clients find an empty one instead.",
-      step("See how to get its data.", because, "hotspare doctor"),
+      `The vault still holds ${lostPoolsName(lostPools)}, which no configuration names.`,
+      "Nobody serves that data. If a pool was renamed, clients find an empty one instead.",
+      step("See how to get the data.", because, "hotspare doctor"),
     ),
-  );
+  ];
 }
 
 /** Without one member everything works, and without two nobody can write. */

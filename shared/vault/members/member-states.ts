@@ -164,8 +164,13 @@ function mendOf({ silent, fresh, replaced, full, isLost }: Troubled, here: strin
     // An empty folder in the place of an intact disk would throw a good copy away.
     const lost = 'Only a disk that is really lost is replaced: see docs/vault.md, "Replacing a disk"';
     // One machine without a way to all others is more likely than several that are gone at once.
-    if (isLost && silent.length > 1 && silent.every(({ problem }) => NO_WAY.test(problem ?? "")))
+    if (
+      isLost &&
+      silent.length > 1 &&
+      silent.every(({ problem }) => [NO_WAY, LATE].some((form) => form.test(problem ?? "")))
+    )
       return `check the network of ${here} first: none of them can be reached from it. If it works, ${start}`;
+    if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
     const log = `${start}; ${silent.length === 1 ? "its log says" : "their logs say"} what is wrong, such as a full or read-only disk`;
     return isLost ? log : `${log}. ${lost}`;
   }
@@ -185,7 +190,7 @@ function startOf({ id, problem }: MemberState): string {
   if (distrust === "tls")
     return `check that tls.control on the machine of ${id} is the same as on the others, and restart ${command}`;
   if (distrust !== null)
-    return `renew the certificate that ${id} or this machine shows (${problem}), and restart ${command}`;
+    return `renew the certificate that ${id} or this machine shows (${problem}): nodes apply it within seconds`;
   return LATE.test(problem ?? "") ? `continue or restart ${command}` : `start ${command}`;
 }
 

@@ -905,3 +905,14 @@ test("the doctor does not advise to wait for a schema entry that proxies of 0.1.
   expect(mendWith("0.1.0")).toContain("upgrade the proxies now");
   expect(mendWith("0.3.0")).toMatch(/^wait/);
 });
+
+test.each([
+  ["down", "data-unreachable", /^host-b runs: /],
+  ["suspect", "rejected", /^host-b runs: /],
+  ["down", "refused", /^start host-b/],
+] as const)("the doctor advises to start the last primary only if it does not run (%s, %s)", (health, reason, mend) => {
+  const pools = [{ ...status.pools[0]!, state: "waiting" as const, awaits: "host-b", trouble: "it waits for host-b" }];
+  const hosts = [{ id: "host-b", health, reason, role: null, version: null, configHash: null, alarms: [] }];
+  const all = found(facts({ status: { ...status, pools, hosts } }));
+  expect(all.find(({ text }) => text.includes("it waits for host-b"))?.mend).toMatch(mend);
+});

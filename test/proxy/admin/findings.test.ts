@@ -24,6 +24,35 @@ describe("the status page begins with", () => {
     expect(pageOf(statusOf(followed()))).toContain("Nothing for you to do.");
   });
 
+  test("the work that the next host must do first, in place of a promise of one second", () => {
+    const status = statusOf(followed());
+    const detail = (more: object): string | undefined => {
+      const pools = status.pools.map((pool) => ({
+        ...pool,
+        standbys: pool.standbys.map((one) => ({ ...one, ...more })),
+      }));
+      return findings({ ...status, pools })[0]?.detail;
+    };
+    expect(detail({})).toContain("within about a second");
+    expect(detail({ entriesMs: 24_000 })).toContain("after about 24 s for new schema entries");
+    expect(detail({ lagMs: 60_000 })).toContain("after catching up with the journal");
+  });
+
+  test("the data of a renamed pool, and not the takeover of the empty one", () => {
+    const status = statusOf(followed());
+    const pools = status.pools.map((pool) => ({ ...pool, state: "taking-over" as const }));
+    const [finding] = findings({ ...status, pools, lostPools: ["old", "older"] });
+    expect(finding?.headline).toBe("The vault still holds the pools old, older, which no configuration names.");
+  });
+
+  test("the firewall before a host that runs, and no advice to start it", () => {
+    const status = statusOf(followed().dead(C));
+    const hosts = status.hosts.map((host) => (host.id === C ? { ...host, reason: "data-unreachable" } : host));
+    expect(findings({ ...status, hosts })[0]?.steps.map(({ order }) => order)).toEqual([
+      "Let the proxies reach host-c.",
+    ]);
+  });
+
   test("the lost standby while everything is served, and how to start it", () => {
     const finding = first(followed().dead(C));
     expect(finding).toMatchObject({ tone: "warn", headline: "host-c does not answer; everything is served." });

@@ -181,7 +181,7 @@ function late(
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
     return found(
       `this machine is overloaded, with a load of ${load}`,
-      `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing`,
+      `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing. If it is Hotspare itself, and pools keep moving, write health: { interval: 1s, timeout: 3s } into the configuration of the proxies`,
     );
   }
   if (state !== null)

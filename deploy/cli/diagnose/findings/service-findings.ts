@@ -90,8 +90,7 @@ const stranded = (facts: DoctorFacts): readonly Finding[] =>
     ),
   );
 
-function served({ id }: Pick<PoolStatus, "id">, facts: DoctorFacts): readonly Finding[] {
-  const { status } = facts;
+function served({ id }: Pick<PoolStatus, "id">, { status }: DoctorFacts): readonly Finding[] {
   const pool = status.pools.find((one) => one.id === id);
   if (pool?.state === "failing") {
     const advice = `${PROGRAM_STARTS}. The log of ${pool.primary} has its output`;
@@ -126,9 +125,13 @@ function served({ id }: Pick<PoolStatus, "id">, facts: DoctorFacts): readonly Fi
       pool.able?.length === 0
         ? "No other host can take over now: correct that on one of them if it is gone for good"
         : `If it is gone for good, hotspare failover --pool ${id} lets another host take over at once; no acknowledged write is lost`;
-    const advice = `start ${pool.awaits}, or see its log. ${others}`;
-    // A host that runs needs no start. If another finding says that nodes cannot reach it, that is the cause.
-    const runs = respondingHosts(facts).some(({ host }) => host.id === pool.awaits);
+    // A host that runs needs no start: its address is blocked, or it and the proxies reject one another.
+    const { health, reason } = status.hosts.find((host) => host.id === pool.awaits) ?? {};
+    const runs = reason === "data-unreachable" || (health === "suspect" && reason === "rejected");
+    const first = runs
+      ? `${pool.awaits} runs: correct what keeps the proxies from using it`
+      : `start ${pool.awaits}, or see its log`;
+    const advice = `${first}. ${others}`;
     const follows = [[...(runs ? [trouble.node(pool.awaits)] : []), trouble.maintenance]];
     return [passingError(SUBJECT, `pool ${id} is not served: ${pool.trouble}`, advice, { follows })];
   }
