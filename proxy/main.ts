@@ -3,6 +3,8 @@
  * order on SIGTERM and SIGINT. A second signal stops it at once.
  */
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { usualFolder } from "../shared/config/vault-of.ts";
 import type { Config, ProxyConfig } from "../shared/config/settings/config.ts";
 import { TLS_SECTIONS } from "../shared/config/settings/tls-settings.ts";
 import { ConfigReloader } from "../shared/live-config/config-reloader.ts";
@@ -105,6 +107,7 @@ export async function runProxy(
     ...(predecessor && { predecessor }),
     keyIds: () => secret.keyIds(),
     certificates: () => reportedConcerns(networks.identities),
+    eventFile: join(usualFolder(config.file, "logs"), `${id}.events`),
     openFiles: openFilesLimit(),
     openSpoolFile: temporarySpoolFiles({
       env: process.env,

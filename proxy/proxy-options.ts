@@ -49,6 +49,8 @@ export interface ProxyOptions {
   readonly onDecided?: (decisions: Decisions) => void;
   /** Opens a temporary file for a large request body. Default: bodies stay in memory. */
   readonly openSpoolFile?: OpenSpoolFile;
+  /** Where its events outlive the process. Absent: nowhere. */
+  readonly eventFile?: string;
   /** How many files and connections this process may have open; absent: plenty. */
   readonly openFiles?: number;
   /** What else its metrics: of the process, and of its certificates. */

@@ -1,5 +1,6 @@
 /** Derives the rules of a proxy's core from the configuration. */
-import type { Config } from "../shared/config/settings/config.ts";
+import type { Config, ProxyConfig } from "../shared/config/settings/config.ts";
+import { HotspareError } from "../shared/errors.ts";
 import type { NodeId } from "../shared/ids.ts";
 import type { PoolRules } from "./core/failover/decide-takeover.ts";
 import { gossipRules } from "./core/gossip/gossip-state.ts";
@@ -30,3 +31,10 @@ export function proxyRules(config: Config, self: NodeId): Rules {
 const VOTE_MARGIN_MS = 200;
 
 export const voteWaitMs = ({ health }: Pick<Config, "health">): number => 2 * health.timeoutMs + VOTE_MARGIN_MS;
+
+/** @throws {HotspareError} HS_USAGE if the configuration has no such proxy. */
+export function ownEntry({ proxies, file }: Config, self: NodeId): ProxyConfig {
+  const own = proxies.find(({ id }) => id === self);
+  if (own === undefined) throw new HotspareError("HS_USAGE", { reason: `${file} has no proxy ${self}` });
+  return own;
+}

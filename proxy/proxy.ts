@@ -5,7 +5,7 @@
 import { Registry } from "prom-client";
 import type { Config, ProxyConfig } from "../shared/config/settings/config.ts";
 import { initialStatus, type ConfigStatus } from "../shared/live-config/config-status.ts";
-import { HotspareError, reasonOf, unreachable } from "../shared/errors.ts";
+import { reasonOf, unreachable } from "../shared/errors.ts";
 import { randomId, type BootId, type NodeId } from "../shared/ids.ts";
 import { poolDecisions } from "../shared/formats/revisions/decisions.ts";
 import type { AddressKeeper, Service } from "./addresses/address-keeper.ts";
@@ -27,6 +27,7 @@ import { logEvent, logProtocol } from "./admin/log-event.ts";
 import { attentionOf } from "./admin/page/attention-of.ts";
 import { otherPages } from "./admin/other-pages.ts";
 import { DayHistory } from "./status/day-history.ts";
+import { EventFile } from "./status/event-file.ts";
 import { EventLog } from "./status/event-log.ts";
 import { measureDay } from "./status/measure-day.ts";
 import { ProtocolMismatches } from "./nodes/protocol-mismatches.ts";
@@ -43,15 +44,13 @@ import { openNotifier, type Notifier } from "./notify/notifier.ts";
 import { SelfMonitor } from "./self/self-monitor.ts";
 import { sendPromote, type TakeoverOrderOptions } from "./nodes/takeover-orders.ts";
 import { openTraffic, trafficSettings } from "./open-traffic.ts";
-import { proxyRules, voteWaitMs } from "./proxy-rules.ts";
+import { ownEntry, proxyRules, voteWaitMs } from "./proxy-rules.ts";
 import { WakeTimer } from "./wake-timer.ts";
 import { ErrorThrottle } from "../shared/runtime/error-throttle.ts";
 
 /** @throws {HotspareError} HS_PORT_TAKEN, HS_CONFIG_INVALID, HS_USAGE (the configuration has no such proxy). */
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
-  const own = options.config.proxies.find(({ id }) => id === options.id);
-  if (own === undefined)
-    throw new HotspareError("HS_USAGE", { reason: `${options.config.file} has no proxy ${options.id}` });
+  const own = ownEntry(options.config, options.id);
   requireGuard(options.config, own.admin);
   return new ProxyNode(options).start(own);
 }
@@ -185,6 +184,7 @@ class ProxyNode {
       probe: (host) => void (this.#state.hosts.has(host) && this.#dispatch({ type: "trafficFailed", host })),
       revision: () => this.#state.decisions.revision,
       metrics: () => this.#traffic.metrics(),
+      events: new EventFile(options.eventFile ?? null, this.#eventLog),
       certificate: (request) => this.#certificates?.answer(request) ?? { sealed: null },
     });
     this.#listeners = new NodeListeners({

@@ -118,7 +118,7 @@ const withKeys = (report: HostReport, { keys }: Pick<ControlListenerOptions, "ke
 });
 
 /** Messages that only proxies answer. */
-type OfProxies = "gossip" | "look" | "certificate";
+type OfProxies = "gossip" | "look" | "certificate" | "events";
 
 function handlers(options: ControlListenerOptions): Required<Omit<MessageHandlers, OfProxies>> {
   const { state, main, metrics, clock, onRevision, invitations } = options;

@@ -24,7 +24,7 @@ import { formatAddress } from "../../shared/net/address.ts";
 /** What a proxy does with received messages. */
 export interface MessageParts {
   readonly bootId: BootId;
-  readonly handlers: Required<Pick<MessageHandlers, "gossip" | "look" | "configuration" | "certificate">>;
+  readonly handlers: Required<Pick<MessageHandlers, "gossip" | "look" | "events" | "configuration" | "certificate">>;
   readonly onRefused: (refusal: MessageRefused) => void;
 }
 

@@ -5,6 +5,7 @@ import type { ConfigStatus } from "../../shared/live-config/config-status.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { REVISION_FORMATS } from "../../shared/formats/revisions/revision.ts";
 import type { Answer, Request } from "../../shared/wire/messages.ts";
+import type { EventFile } from "../status/event-file.ts";
 import { sumOf } from "../status/measure-day.ts";
 import type { MessageParts } from "./gossip-listener.ts";
 import type { Gossiper } from "./gossip-exchange.ts";
@@ -18,6 +19,7 @@ export interface MessageHandlersOptions {
   readonly revision: () => number;
   /** Returns the metrics of all processes that carry requests. */
   readonly metrics: () => Promise<Registry>;
+  readonly events: Pick<EventFile, "read">;
   /** Returns a certificate for another proxy. */
   readonly certificate: (request: Request<"certificate">) => Answer<"certificate">;
 }
@@ -28,9 +30,11 @@ export function messageHandlers({
   probe,
   revision,
   metrics,
+  events,
   certificate,
 }: MessageHandlersOptions): MessageParts["handlers"] {
   return {
+    events: async () => ({ events: [...(await events.read())] }),
     gossip: (request, from, receivedMs) => gossiper.answer(request, from, receivedMs),
     configuration: () => Promise.resolve(configurationAnswer(configStatus())),
     certificate: (request) => Promise.resolve(certificate(request)),

@@ -28,6 +28,8 @@ import {
   DrillsRequest,
   EnrolAnswer,
   EnrolRequest,
+  EventsAnswer,
+  EventsRequest,
   FinishUpgradeAnswer,
   FinishUpgradeRequest,
   HandoverAnswer,
@@ -266,6 +268,7 @@ export const MESSAGES = {
   join: { request: JoinRequest, answer: JoinAnswer, changes: true },
   look: { request: LookRequest, answer: LookAnswer, changes: false },
   work: { request: WorkRequest, answer: WorkAnswer, changes: true },
+  events: { request: EventsRequest, answer: EventsAnswer, changes: false },
   drills: { request: DrillsRequest, answer: DrillsAnswer, changes: true },
   "stand-still": { request: StandStillRequest, answer: StandStillAnswer, changes: true },
 } as const;

@@ -67,6 +67,10 @@ export const LookAnswer = Type.Object({
   formats: Type.Optional(Type.Object({ revisions: VersionRange })),
 });
 
+/** Command line or page to a proxy: what have you seen, also before your last start? Each type of event has further fields. */
+export const EventsRequest = Type.Object({});
+export const EventsAnswer = Type.Object({ events: Type.Array(Type.Object({ atMs: Type.Number(), type: Text })) });
+
 /** Command line to a node: which configuration do you run with? */
 export const ConfigurationRequest = Type.Object({});
 export const ConfigurationAnswer = Type.Object({

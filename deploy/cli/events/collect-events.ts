@@ -1,4 +1,4 @@
-/** Collects the events of a cluster from all sources that answer: operators' decisions, the vault, and the proxies of this machine. */
+/** Collects the events of a cluster from all sources that answer: operators' decisions, the vault, and the proxies. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
@@ -30,7 +30,7 @@ export async function collectEvents(
   const [operators, takeovers, notes] = await Promise.all([
     askOperators(config, { limit }, context),
     vaultEvents(config, { host, limit, clock }),
-    readProxyEvents(config, { admin, clock }),
+    readProxyEvents(config, admin, context),
   ]);
   const all = [operators, takeovers, notes];
   return {

@@ -89,12 +89,12 @@ class EventPrinter {
 
 /** @throws {HotspareError} HS_UNREACHABLE if no source answers, or no proxy can be followed. */
 function requireSomeSource(
-  { silent, proxies }: CollectedEvents,
+  { events, silent, proxies }: CollectedEvents,
   { file }: Config,
   { follow: follows }: EventsOptions,
 ): void {
   const sources = new Set(silent.map(({ source }) => source));
-  const isSilent = proxies.length === 0 && sources.has("operators") && sources.has("vault");
+  const isSilent = proxies.length + events.length === 0 && sources.has("operators") && sources.has("vault");
   const reason = silent.map(({ what, reason: why }) => `${what}: ${why}`).join("; ");
   if (isSilent) throw new HotspareError("HS_UNREACHABLE", { what: "any source of events", address: file, reason });
   if (follows && proxies.length === 0) {

@@ -1,4 +1,4 @@
-/** Reads the events of proxies from their admin addresses, once or continuously. */
+/** Reads the events of proxies once or continuously. */
 import { Type, type Static } from "typebox";
 import { Check } from "typebox/schema";
 import { sleep, type Clock } from "../../../shared/clock.ts";
@@ -6,6 +6,9 @@ import { type Config, type ProxyConfig } from "../../../shared/config/settings/c
 import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
 import { askJson } from "../cluster/ask-json.ts";
+import type { ClusterClient } from "../cluster/cluster-client.ts";
+import { withClient } from "../cluster/with-client.ts";
+import type { CommandContext } from "../terminal/command.ts";
 import { hiddenProxies } from "../cluster/cluster-status.ts";
 import { summarizeEvent } from "./log-summary.ts";
 import type { ClusterEvent, UnavailableSource } from "./cluster-event.ts";
@@ -14,6 +17,7 @@ import { formatAddress } from "../../../shared/net/address.ts";
 import { request as httpRequest } from "../../../shared/net/node-http.ts";
 
 const Note = Type.Object({ atMs: Type.Number(), type: Type.String() });
+type Note = Static<typeof Note>;
 const Notes = Type.Object({
   cluster: Type.String(),
   self: Type.String(),
@@ -42,21 +46,41 @@ const PATH = "/api/v1/events";
 const TIMEOUT_MS = 2000;
 const RETRY_MS = 1000;
 
-/** Returns all events that the proxies still keep. A silent proxy is part of the result. */
-export async function readProxyEvents(config: Config, asking: Asking): Promise<ProxyEvents> {
+/**
+ * Returns all events that the proxies still keep. A silent proxy is part of the result. A signed message also reaches those of
+ * other machines, and their past. The admin address needs no secret, works with 0.1.0, and can be followed.
+ */
+export async function readProxyEvents(config: Config, admin: Sockets, context: CommandContext): Promise<ProxyEvents> {
   const { proxies, cluster } = config;
-  const answers = await Promise.all(proxies.map((proxy) => askProxy(proxy, cluster, asking)));
-  const unheard = proxies.filter((_, at) => answers[at]?.silent.length !== 0).map(({ id }) => id);
-  const hidden = await hiddenProxies(config, unheard, asking);
-  const asked = answers.map((answer, at) => {
-    const reason = hidden.get(proxies[at]?.id ?? "");
-    return reason === undefined ? answer : { ...answer, silent: answer.silent.map((one) => ({ ...one, reason })) };
-  });
+  const none: ReadonlyMap<string, readonly Note[]> = new Map();
+  const [answers, kept] = await Promise.all([
+    Promise.all(proxies.map((proxy) => askProxy(proxy, cluster, { admin, clock: context.clock }))),
+    withClient(config, context, keptEvents).catch(() => none),
+  ]);
+  const unheard = proxies.filter(({ id }, at) => !kept.has(id) && answers[at]?.silent.length !== 0).map(({ id }) => id);
+  const hidden = await hiddenProxies(config, unheard, context);
+  const shown = answers.flatMap(({ events }) => events);
+  const known = new Set(shown.map(keyOf));
+  const others = [...kept].flatMap(([id, notes]) => notes.map((note) => eventOf(id, note)));
+  const silent = proxies.flatMap(({ id }, at) =>
+    kept.has(id) ? [] : (answers[at]?.silent ?? []).map((one) => ({ ...one, reason: hidden.get(id) ?? one.reason })),
+  );
   return {
-    events: asked.flatMap(({ events }) => events),
-    silent: asked.flatMap(({ silent }) => silent),
-    proxies: asked.flatMap((one) => one.proxies),
+    events: [...others.filter((event) => !known.has(keyOf(event))), ...shown],
+    silent,
+    proxies: answers.flatMap((one) => one.proxies),
   };
+}
+
+const keyOf = ({ by, atMs, type, text }: ClusterEvent): string => JSON.stringify([by, atMs, type, text]);
+
+/** Leaves out the proxies that do not answer. */
+async function keptEvents(client: ClusterClient): Promise<ReadonlyMap<string, readonly Note[]>> {
+  const asked = client.config.proxies.map(async ({ id, gossip: address }) => {
+    const answer = await client.send("events", { id, address }, {}, TIMEOUT_MS).catch(() => null);
+    return answer === null ? [] : [[id, answer.events] as const];
+  });
+  return new Map((await Promise.all(asked)).flat());
 }
 
 async function askProxy(proxy: ProxyConfig, cluster: string, { admin, clock }: Asking): Promise<ProxyEvents> {
@@ -127,7 +151,7 @@ function parse(text: string): unknown {
   }
 }
 
-function eventOf(proxy: string, note: Static<typeof Note>): ClusterEvent {
+function eventOf(proxy: string, note: Note): ClusterEvent {
   const { atMs, type, ...details } = note;
   const news = summarizeEvent({ ...details, type });
   return {

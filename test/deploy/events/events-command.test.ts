@@ -29,7 +29,9 @@ const notes = [
 ];
 
 async function proxy(self: string, cluster = "demo", seen: readonly object[] = notes): Promise<number> {
-  const server = createServer(({ headers }, response) => {
+  const server = createServer(({ headers, method }, response) => {
+    // Like a proxy of 0.1.0, it knows no message for events.
+    if (method === "POST") return void response.writeHead(404).end();
     if (headers.accept === "application/json")
       return void response.end(JSON.stringify({ cluster, self, events: seen }));
     response.writeHead(200, { "content-type": "text/event-stream" }).write("retry: 1000\n\n");

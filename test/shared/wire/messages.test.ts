@@ -144,6 +144,7 @@ const SPARE: { readonly [Name in MessageName]: { readonly request: Request<Name>
     answer: { from: 1, to: 2, raised: true, slot: 1 },
   },
   work: { request: { pool: "main", call: "{}" }, answer: { result: "[]" } },
+  events: { request: {}, answer: { events: [{ atMs: 1, type: "served" }] } },
   drills: { request: {}, answer: { drills: [] } },
   "stand-still": { request: { bootId: HOST_BOOT, forMs: 1, cause: "drill" }, answer: {} },
 };
