@@ -30,6 +30,7 @@ import type { WorkerCount } from "../relay/traffic.ts";
 import type { ProxyState, Rules } from "../core/step.ts";
 import type { AddressStatus } from "./address-status.ts";
 import type { HostStatus, PoolStatus, ProxyNodeStatus, View } from "./status-view.ts";
+import { OF_HOST, OF_PROXY } from "./reported-fields.ts";
 
 /** A proxy of this version has all fields. The command adds `onlyAt`. */
 type Whole<Status> = Readonly<Required<Omit<Status, "onlyAt">>>;
@@ -41,8 +42,6 @@ export interface ProxyStatus extends Whole<Omit<View, "pools" | "hosts" | "proxi
   readonly hosts: readonly (Whole<HostStatus> & { readonly vault: Whole<VaultStatus> | null })[];
   readonly proxies: readonly Whole<ProxyNodeStatus>[];
   readonly addresses: readonly AddressStatus[];
-  /** Of the vault; none: it is in a folder or bucket. */
-  readonly members: readonly MemberState[];
   readonly self: NodeId;
 }
 
@@ -90,7 +89,7 @@ export function proxyStatus(source: StatusSource): ProxyStatus {
       reports,
       [...state.pools.keys()].map((id) => ({ id })),
     ),
-    members: source.members,
+    members: [...source.members],
     workers: source.workers,
     untold: [...source.untold],
     maintenance: maintenanceAt(state.decisions, source.nowMs + state.own.wallAheadMs),
@@ -111,6 +110,7 @@ function proxyNodeStatus(id: NodeId, source: StatusSource): Whole<ProxyNodeStatu
   const health = isSelf ? "up" : PEER_HEALTH[peerStateOf(state.gossip, id, nowMs, rules.gossip)];
   // The last report of a silent proxy is out of date.
   const content = health === "up" ? (state.gossip.known.get(id)?.content ?? null) : null;
+  const reported = isSelf ? state.own : content;
   return {
     id,
     health,
@@ -120,11 +120,8 @@ function proxyNodeStatus(id: NodeId, source: StatusSource): Whole<ProxyNodeStatu
     pools: content && poolsSeen(content),
     sees: isSelf ? ownView(state) : content && viewOf(content),
     version: content?.program ?? null,
-    ...configStatus(content),
-    keys: content?.keys ?? null,
-    certificates: (isSelf ? state.own.certificates : content?.certificates) ?? [],
-    issued: ((isSelf ? state.own.issued : content?.issued)?.has ?? []).map(({ name, endMs }) => ({ name, endMs })),
-    requestsPerSecond: (isSelf ? state.own : content)?.requestsPerSecond ?? null,
+    ...OF_PROXY.from(reported),
+    issued: (reported?.issued?.has ?? []).map(({ name, endMs }) => ({ name, endMs })),
     protocol: isSelf ? null : protocolProblem(id),
     speaks: isSelf ? PROTOCOL : null,
     node: isSelf ? process.versions.node : null,
@@ -150,14 +147,6 @@ const ownView = ({ hosts }: ProxyState): Readonly<Record<string, Verdict["type"]
 
 const viewOf = ({ hosts }: ObservationContent): Readonly<Record<string, Verdict["type"]>> =>
   Object.fromEntries(hosts.map(({ host, verdict }) => [host, verdict]));
-
-type Configured = Pick<ObservationContent, "configHash" | "configProblem" | "pendingRestart">;
-
-const configStatus = (report: Configured | null) => ({
-  configHash: report?.configHash ?? null,
-  configProblem: report?.configProblem ?? null,
-  pendingRestart: report?.pendingRestart ?? [],
-});
 
 /** The last measurement of a silent node may be from before somebody set its clock. */
 const UNKNOWN_CLOCK = {
@@ -266,7 +255,8 @@ function hostStatus(health: HostHealth, source: StatusSource): ProxyStatus["host
     ...(isKnown ? clockStatus(id, clocks, isDown ? null : (report?.body.quarantined ?? null)) : UNKNOWN_CLOCK),
     version: report?.body.version ?? null,
     release: report && releaseOf(report.body),
-    ...configStatus(report?.body ?? null),
+    configHash: report?.body.configHash ?? null,
+    ...OF_HOST.from(report?.body),
     // The host's secret may have been replaced since an older report.
     keys: report !== null && nowMs - report.sentMs <= rules.settings.reportFreshMs ? (report.body.keys ?? null) : null,
     protocol: protocolProblem(id),

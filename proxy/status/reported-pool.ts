@@ -1,15 +1,15 @@
 /** Says how a pool is served, from the reports of its hosts: the same by a proxy and by a command that asks the hosts. Pure. */
-import type { JobReport } from "../../shared/wire/job-report.ts";
 import { brokenProgram } from "../../shared/wire/program-report.ts";
 import { enteringText } from "../../shared/wire/work.ts";
 import type { WriteProblem } from "./known-vault.ts";
+import { OF_PRIMARY } from "./reported-fields.ts";
 
 export type ReportedPool = Parameters<typeof enteringText>[0][number] &
-  Parameters<typeof brokenProgram>[0] & {
+  Parameters<typeof brokenProgram>[0] &
+  NonNullable<Parameters<typeof OF_PRIMARY.from>[0]> & {
     readonly slot: number;
     readonly lagMs: number;
     readonly entriesMs?: number | undefined;
-    readonly jobs?: JobReport | undefined;
   };
 
 interface Service {
@@ -35,7 +35,6 @@ export function reportedPool(reports: readonly ReportedPool[], { state, primary,
       ...(entriesMs !== undefined && { entriesMs }),
     })),
     trouble: entering ?? problem?.trouble ?? (broken === null ? null : `${primary}: ${broken}`),
-    jobs: own?.jobs ?? null,
-    program: own?.program ?? null,
+    ...OF_PRIMARY.from(own),
   };
 }

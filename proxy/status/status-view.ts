@@ -1,13 +1,14 @@
 /**
  * The status of a cluster: `proxy-status.ts` builds it, the page shows it, and commands read it from proxies, also of older
- * versions, which lack what is optional here. Hosts report on themselves. Times are in milliseconds.
+ * versions, which lack what is optional here. Its types for proxies and for commands follow from this schema.
+ * `reported-fields.ts` lists what it shows as nodes report it. Times are in milliseconds.
  */
 import { Type, type Static } from "typebox";
 import { BackupReport } from "../../shared/wire/backup-report.ts";
-import { JobReport } from "../../shared/wire/job-report.ts";
 import { CertificateFields, orNull } from "../../shared/wire/message-fields.ts";
-import { ProgramReport } from "../../shared/wire/program-report.ts";
 import { HostReport, PoolReport } from "../../shared/wire/reports.ts";
+import { OF_HOST, OF_PRIMARY, OF_PROXY } from "./reported-fields.ts";
+import type { MemberState } from "../../shared/vault/members/member-states.ts";
 
 const BackupStatus = Type.Object({
   ...BackupReport.properties,
@@ -46,9 +47,7 @@ const PoolStatus = Type.Object({
   exported: Type.Optional(orNull(Type.Object(Decided))),
   /** The only host that may serve the pool; `null`: the pool fails over. */
   alone: Type.Optional(orNull(Type.Object({ host: Type.String(), ...Decided }))),
-  /** Jobs of its application, and the server that it runs; `null`: it has none, or no primary. */
-  jobs: Type.Optional(orNull(JobReport)),
-  program: Type.Optional(orNull(ProgramReport)),
+  ...OF_PRIMARY.properties,
   /** The proxies that have the pool, if others lack it. The command adds this when it merges their views. */
   onlyAt: Type.Optional(Type.Array(Type.String())),
 });
@@ -60,17 +59,12 @@ const ClockStatus = {
   /** Why the node distrusts its own clock; `null`: it trusts it, or it has not reported. */
   quarantined: Type.Optional(orNull(Type.String())),
 };
-/** State of the configuration file, from the node's own report, and what is wrong with certificates. */
-const ConfigStatus = {
-  ...CertificateFields,
-  configProblem: Type.Optional(orNull(Type.String())),
-  pendingRestart: Type.Optional(Type.Array(Type.String())),
-};
 /** Why the node takes no part: an operator took it offline. */
 const Offline = { offline: Type.Optional(orNull(Type.String())) };
 const HostStatus = Type.Object({
+  ...OF_HOST.properties,
   ...ClockStatus,
-  ...ConfigStatus,
+  ...CertificateFields,
   ...Offline,
   id: Type.String(),
   /** Role in the first pool, and in each. */
@@ -102,9 +96,9 @@ const HostStatus = Type.Object({
     ),
   ),
 });
-const ProxyStatus = Type.Object({
+const ProxyNodeStatus = Type.Object({
+  ...OF_PROXY.properties,
   ...ClockStatus,
-  ...ConfigStatus,
   ...Offline,
   id: Type.String(),
   health: Type.Optional(Type.String()),
@@ -119,16 +113,12 @@ const ProxyStatus = Type.Object({
   /** How it sees each host; `null`: no report. */
   sees: Type.Optional(orNull(Type.Record(Type.String(), Type.String()))),
   version: Type.Optional(orNull(Type.String())),
-  configHash: Type.Optional(orNull(Type.String())),
   /** The protocol versions that this proxy speaks, and its Node.js version. Unknown for other proxies. */
   speaks: Type.Optional(orNull(Type.Object({ min: Type.Number(), max: Type.Number() }))),
   node: Type.Optional(orNull(Type.String())),
-  keys: Type.Optional(orNull(Type.Array(Type.String()))),
   protocol: Type.Optional(orNull(Type.String())),
   /** Its certificates from an authority, each with its end. */
   issued: Type.Optional(Type.Array(Type.Object({ name: Type.String(), endMs: Type.Number() }))),
-  /** Of its clients, in the last seconds; `null`: no report. */
-  requestsPerSecond: Type.Optional(orNull(Type.Number())),
 });
 const MaintenanceStatus = Type.Object({
   ...Decided,
@@ -156,7 +146,7 @@ export const View = Type.Object({
   copyOf: Type.Optional(orNull(Type.String())),
   pools: Type.Array(PoolStatus),
   hosts: Type.Array(HostStatus),
-  proxies: Type.Optional(Type.Array(ProxyStatus)),
+  proxies: Type.Optional(Type.Array(ProxyNodeStatus)),
   /** Floating addresses with their holders, as this proxy hears it. */
   addresses: Type.Optional(Type.Array(AddressStatus)),
   /** The proxy that sent this status, and whose clock it has. */
@@ -173,6 +163,8 @@ export const View = Type.Object({
   backups: Type.Optional(Type.Array(BackupStatus)),
   /** Pools with data in the vault that no configuration names. */
   lostPools: Type.Optional(Type.Array(Type.String())),
+  /** Of the vault, as this proxy reaches them; none: it is in a folder or bucket. Commands ask the members themselves. */
+  members: Type.Optional(Type.Array(Type.Unsafe<MemberState>(Type.Object({})))),
 });
 /** What a host answers to anybody, for when no proxy answers. */
 const { host, version, quarantined, duplicate, keys, probe } = HostReport.properties;
@@ -203,7 +195,7 @@ export const ProbeBody = Type.Object({
 
 export type PoolStatus = Static<typeof PoolStatus>;
 export type HostStatus = Static<typeof HostStatus>;
-export type ProxyNodeStatus = Static<typeof ProxyStatus>;
+export type ProxyNodeStatus = Static<typeof ProxyNodeStatus>;
 export type AddressStatus = Static<typeof AddressStatus>;
 export type MaintenanceStatus = Static<typeof MaintenanceStatus>;
 export type BackupStatus = Static<typeof BackupStatus>;

@@ -23,6 +23,7 @@ import {
   type ProxyNodeStatus,
 } from "../../../proxy/status/status-view.ts";
 import { formatAddress, isLoopback, type Address } from "../../../shared/net/address.ts";
+import { OF_PROXY } from "../../../proxy/status/reported-fields.ts";
 
 type Unshown = "pools" | "sees" | "clockDeviationMs" | "health" | "reason" | "agrees";
 
@@ -40,7 +41,7 @@ export interface ProxyAnswer extends Readonly<Required<Omit<ProxyNodeStatus, Uns
 }
 
 /** What one proxy sees, with what others and this command add. */
-export interface ClusterStatus extends Omit<View, "proxies" | "addresses" | "self" | "workers"> {
+export interface ClusterStatus extends Omit<View, "proxies" | "addresses" | "self" | "workers" | "members"> {
   /** Hash of the configuration of this command. A host with another hash has another copy of the file. */
   readonly configHash: string;
   readonly proxies: readonly ProxyAnswer[];
@@ -65,6 +66,8 @@ export interface StatusQuery {
 }
 
 const TIMEOUT_MS = 2000;
+/** What hosts and older proxies do not say. */
+const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPools: [] };
 
 /** Takes at most about three times the time-out of one request. */
 export async function clusterStatus(config: Config, asking: StatusQuery): Promise<ClusterStatus> {
@@ -80,12 +83,13 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     (await viewOfHosts(config, asking));
   const { sockets, clock } = asking;
   const addresses = await askedAddresses(config, clusterAddresses(chosen, views), { sockets: sockets.control, clock });
+  // These three are true only of the proxy that was chosen.
+  const { self = null, workers: _workers, members: _members, ...shown } = chosen;
   return {
-    cluster: config.cluster,
-    copyOf: chosen.copyOf === undefined ? config.copyOf : chosen.copyOf,
+    ...NOT_SHOWN,
+    copyOf: config.copyOf,
+    ...shown,
     configHash: config.hash,
-    pools: chosen.pools,
-    hosts: chosen.hosts,
     proxies: asked.map(({ id, view, reason }) => {
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
@@ -106,11 +110,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
       };
     }),
     addresses,
-    clockReference: chosen.self ?? null,
-    clockDispute: chosen.clockDispute ?? null,
-    maintenance: chosen.maintenance ?? null,
-    backups: chosen.backups ?? [],
-    lostPools: chosen.lostPools ?? [],
+    clockReference: self,
     untold: [...new Set(views.flatMap(({ untold = [] }) => untold))],
     source: views.length > 0 ? "proxies" : chosen.hosts.some(({ health }) => health === "up") ? "hosts" : "nobody",
   };
@@ -151,19 +151,7 @@ const entryOf = ({ proxies = [] }: View, proxy: string) => proxies.find(({ id })
 
 type Asked = { readonly view: View; readonly reason: null } | { readonly view: null; readonly reason: string };
 
-const NOT_TOLD = {
-  quarantined: null,
-  keys: null,
-  version: null,
-  configHash: null,
-  configProblem: null,
-  pendingRestart: [],
-  certificates: [],
-  issued: [],
-  requestsPerSecond: null,
-  speaks: null,
-  node: null,
-};
+const NOT_TOLD = { ...OF_PROXY.from(null), quarantined: null, version: null, issued: [], speaks: null, node: null };
 
 /** Returns each field of a proxy from the first view that has a value for it. */
 function toldOf(id: string, views: readonly View[]): Partial<ProxyNodeStatus> {
