@@ -24,7 +24,7 @@ import { ProbeDispatcher } from "./nodes/probe-dispatcher.ts";
 import { HeartbeatsOnly } from "./nodes/heartbeats-only.ts";
 import { HostAddresses } from "./nodes/host-addresses.ts";
 import { logEvent, logProtocol } from "./admin/log-event.ts";
-import { attentionOf } from "./admin/page/attention-of.ts";
+import { attentionOf } from "./status/findings/attention-of.ts";
 import { otherPages } from "./admin/other-pages.ts";
 import { DayHistory } from "./status/day-history.ts";
 import { EventFile } from "./status/event-file.ts";

@@ -84,6 +84,7 @@ const LAYERS: readonly string[] = [
   "proxy/notify",
   "proxy/admin",
   "proxy/admin/page",
+  "proxy/status/findings",
   "proxy/status",
   "proxy/relay",
   "proxy/relay/client",

@@ -1,6 +1,6 @@
 /** The page of a pool's jobs: how long they wait, how many end, what went wrong, and what to do about it. Pure. */
 import { isSlow } from "../../host/app/jobs/job-counts.ts";
-import { bad, warn, type Finding } from "../../proxy/admin/page/finding.ts";
+import { bad, warn, type Finding } from "../../proxy/status/findings/finding.ts";
 import { html, type Html } from "../../proxy/admin/page/html.ts";
 import { livePage, say } from "../../proxy/admin/page/live-page.ts";
 import { localTime } from "../../proxy/admin/page/local-time.ts";

@@ -20,7 +20,7 @@ import {
 import type { Clock } from "../../shared/clock.ts";
 import type { DayHistory } from "../status/day-history.ts";
 import type { EventLog } from "../status/event-log.ts";
-import { UNDER_SYSTEMD } from "./page/findings.ts";
+import { UNDER_SYSTEMD } from "../status/findings/findings.ts";
 import type { PageParts } from "./page/overview-page.ts";
 import { withRelativeLinks } from "./relative-links.ts";
 import { answerProbe, type ProbeOptions } from "./health-endpoints.ts";

@@ -14,7 +14,6 @@ import { noSuccessorText } from "./no-successor.ts";
 import { roleText } from "./role-text.ts";
 import type { HostStatus, PoolStatus } from "../../../proxy/status/status-view.ts";
 import { nodeRemarks } from "../../../proxy/status/node-remarks.ts";
-import { copyText, RESUME } from "../../../proxy/status/copy-text.ts";
 import { backupText } from "../../../proxy/status/backup-status.ts";
 import type { BackupStatus } from "../../../proxy/status/status-view.ts";
 import { issuedTexts } from "../../../proxy/status/issued-certificates.ts";
@@ -22,6 +21,7 @@ import { lostPools, lostPoolsText } from "../../../proxy/status/lost-pools.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { maintenanceText } from "../cluster/maintenance-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
+import { commonFindings } from "../../../proxy/status/findings/common-findings.ts";
 
 export interface StatusLook {
   readonly colours: boolean;
@@ -53,16 +53,15 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
   const maintenance = status.maintenance === null ? [] : [yellow(maintenanceText(status.maintenance))];
   return [
     `${bold(`cluster ${status.cluster}`)}${source}`,
-    ...(status.copyOf ? [yellow(`${copyText(status.copyOf)} until ${RESUME}`)] : []),
     ...maintenance,
     ...(lost.length === 0 ? [] : [yellow(safeText(lostPoolsText(lost)))]),
-    ...(status.untold ?? []).map((text) => yellow(safeText(`people could not be told: ${text}`))),
+    ...commonFindings(status).flatMap(({ lines }) => lines.map(({ text }) => yellow(safeText(text)))),
     ...tables,
     ...memberLines(status, look),
-    ...backupLines(status.backups ?? [], colours),
+    ...backupLines(status.backups ?? []),
     ...(issued.length === 0 ? [] : [issued.map(safeText).join("\n")]),
     ...ownLine,
-    ...clockLines(status, colours),
+    ...(status.clockReference === null ? [] : [`clock: ms ahead of that of ${safeText(status.clockReference)}`]),
   ].join("\n\n");
 }
 
@@ -81,20 +80,13 @@ function memberLines({ pools }: ClusterStatus, { members, colours }: StatusLook)
   return [isBad ? createColors(colours).yellow(safeText(`${text}${advice}`)) : text];
 }
 
-function backupLines(backups: readonly BackupStatus[], colours: boolean): readonly string[] {
-  const { yellow } = createColors(colours);
-  const lines = backups.map((backup) => (backup.isLate ? yellow : String)(safeText(backupText(backup))));
+/** The findings above the tables name the late ones. */
+function backupLines(backups: readonly BackupStatus[]): readonly string[] {
+  const lines = backups.filter(({ isLate }) => !isLate).map((backup) => safeText(backupText(backup)));
   return lines.length === 0 ? [] : [lines.join("\n")];
 }
 
 const nodeName = (id: string, own: ReadonlySet<string>): string => (own.has(id) ? `${id} *` : id);
-
-/** Does not blame a node if it is unknown whose clock is wrong. */
-function clockLines({ clockReference, clockDispute }: ClusterStatus, colours: boolean): readonly string[] {
-  const { yellow } = createColors(colours);
-  const reference = clockReference === null ? [] : [`clock: ms ahead of that of ${safeText(clockReference)}`];
-  return clockDispute === null ? reference : [...reference, yellow(safeText(clockDispute))];
-}
 
 /** Proxies on other machines keep to themselves how many requests wait there. */
 function parkedTitle(proxies: ClusterStatus["proxies"]): string {

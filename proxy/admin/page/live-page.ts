@@ -2,7 +2,7 @@
  * A page that follows what it shows: its frame, and the sentence at its top. The script loads it again and again, and
  * says when it gets no answer. Without a script it reloads itself.
  */
-import type { Tone } from "./finding.ts";
+import type { Tone } from "../../status/findings/finding.ts";
 import { html, type Html } from "./html.ts";
 import { markOf, shapes, type Mark } from "./marks.ts";
 

@@ -199,6 +199,15 @@ const rows: readonly Row[] = [
     false,
   ],
   [
+    "a late backup",
+    facts({
+      status: { ...well.status, backups: [{ pool: "main", to: "/b", ageMs: 1, problem: "full", isLate: true }] },
+    }),
+    "error",
+    /^backup of pool main in \/b: .* full$/,
+    false,
+  ],
+  [
     "people who could not be told",
     facts({ status: { ...well.status, untold: ["ops@example.org: refused"] } }),
     "warning",

@@ -181,6 +181,20 @@ describe("status", () => {
     });
   });
 
+  test("names a late backup once above the tables, and one that is in time below them", async () => {
+    const backup = { pool: "main", ageMs: 1000, problem: null };
+    const backups = [
+      { ...backup, to: "/late", isLate: true },
+      { ...backup, to: "/fresh", isLate: false },
+    ];
+    const { out } = await status(configOf([await proxy({}, { backups })], [1]));
+    expect(out.match(/in \/late|host-2\s+down|in \/fresh/g)?.map((text) => text.slice(0, 6))).toEqual([
+      "in /la",
+      "host-2",
+      "in /fr",
+    ]);
+  });
+
   test("shows that two clocks differ, without blame", async () => {
     const clockDispute = "the clock of host-1 is 10000 ms (± 3 ms) ahead of that of proxy-1; which is wrong";
     const { out } = await status(configOf([await proxy({}, { clockDispute })], [1]));

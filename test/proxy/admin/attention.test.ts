@@ -1,7 +1,7 @@
 /** Lasting trouble becomes an event, once, and so does its end. */
 import { expect, test } from "vitest";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
-import { attentionOf } from "../../../proxy/admin/page/attention-of.ts";
+import { attentionOf } from "../../../proxy/status/findings/attention-of.ts";
 import { C } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";

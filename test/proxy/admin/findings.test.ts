@@ -1,6 +1,6 @@
 /** The sentence at the top of the page, for each kind of trouble, from the core's own state. */
 import { describe, expect, test } from "vitest";
-import { findings, UNDER_SYSTEMD } from "../../../proxy/admin/page/findings.ts";
+import { findings, UNDER_SYSTEMD } from "../../../proxy/status/findings/findings.ts";
 import { A, B, C, fence, primary, report, RULES, type World } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";

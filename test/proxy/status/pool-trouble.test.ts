@@ -1,6 +1,6 @@
 /** Where no host serves a pool, proxies say for which host they wait and what ends that. */
 import { expect, test } from "vitest";
-import { findings } from "../../../proxy/admin/page/findings.ts";
+import { findings } from "../../../proxy/status/findings/findings.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { statusOf } from "../admin/status-of.ts";
 import { A, B, C, fence, report, World } from "../core/world.ts";

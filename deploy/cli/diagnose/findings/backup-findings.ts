@@ -2,16 +2,15 @@
  * Whether the backups are as new as the configuration wants them, and whether everything that is encrypted can be read when all
  * machines are lost. Pure.
  */
-import { backupText, LATE_BACKUP_CURE } from "../../../../proxy/status/backup-status.ts";
+import { backupText } from "../../../../proxy/status/backup-status.ts";
 import type { DoctorFacts, KeyFacts } from "./facts.ts";
-import { ok, passingError, warning, type Finding } from "./finding.ts";
+import { ok, warning, type Finding } from "./finding.ts";
 
 const SUBJECT = "backup";
 
 export const backupFindings = ({ status, keys }: DoctorFacts): readonly Finding[] => [
-  ...(status.backups ?? []).map((backup) =>
-    backup.isLate ? passingError(SUBJECT, backupText(backup), LATE_BACKUP_CURE) : ok(SUBJECT, backupText(backup)),
-  ),
+  // A common finding names the late ones.
+  ...(status.backups ?? []).flatMap((backup) => (backup.isLate ? [] : [ok(SUBJECT, backupText(backup))])),
   ...keys.map(keyFinding),
 ];
 

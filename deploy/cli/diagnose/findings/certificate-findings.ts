@@ -1,10 +1,10 @@
 /** Checks the certificates of this machine, and whether the nodes and this machine accept those of each other. Pure. */
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import { certificateCure } from "../../../../proxy/status/issued-certificates.ts";
-import { setClockOf } from "./clock-findings.ts";
 import { respondingHosts, type DoctorFacts, type TlsFacts } from "./facts.ts";
 import { orOk, trouble, warning, lastingError, type Finding } from "./finding.ts";
 import { hasBrokenCertificate, refusingBy, type RefusingNode } from "./trust.ts";
+import { setClockOf } from "../../../../proxy/status/findings/common-findings.ts";
 
 const SUBJECT = "certificates";
 

@@ -3,10 +3,9 @@ import { TIME_WINDOW_MS } from "../../../../shared/wire/transport/message-server
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import { passingError, orOk, trouble, underOne, warning, type Finding } from "./finding.ts";
 import { refusingBy } from "./trust.ts";
+import { setClockOf } from "../../../../proxy/status/findings/common-findings.ts";
 
 const SUBJECT = "clocks";
-export const setClockOf = (machine: string): string =>
-  `set the clock of ${machine} and enable NTP there: timedatectl, chronyc tracking`;
 
 export function clockFindings(facts: DoctorFacts): readonly Finding[] {
   const { status } = facts;
@@ -19,10 +18,10 @@ export function clockFindings(facts: DoctorFacts): readonly Finding[] {
           }),
         ],
   );
-  const dispute =
-    status.clockDispute === null ? [] : [warning(SUBJECT, status.clockDispute, setClockOf("the one that is wrong"))];
   const text = "the nodes' clocks agree with that of this machine";
-  return orOk([...apart(facts), ...distrusted, ...dispute], SUBJECT, text);
+  const found = [...apart(facts), ...distrusted];
+  // A common finding names two clocks that differ.
+  return status.clockDispute === null ? orOk(found, SUBJECT, text) : found;
 }
 
 /** Compares with this machine's clock, which is the wrong one if it differs from most others. */

@@ -1,5 +1,4 @@
 /** Checks whether all nodes have the same configuration, and finds settings that are valid but risky. Pure. */
-import { copyText, RESUME } from "../../../../proxy/status/copy-text.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
@@ -14,7 +13,6 @@ export function configurationFindings(facts: DoctorFacts): readonly Finding[] {
   return [
     ...copies(facts),
     ...files(facts),
-    ...resting(facts),
     ...machines(config),
     ...candidates(config),
     ...proxies(config),
@@ -46,20 +44,10 @@ function copies(facts: DoctorFacts): readonly Finding[] {
   return [lastingError(SUBJECT, `${text}; ${odd.reason}`, odd.mend, links)];
 }
 
-function resting({ status: { copyOf } }: DoctorFacts): readonly Finding[] {
-  return copyOf ? [warning(SUBJECT, copyText(copyOf), `run ${RESUME} when they may begin`)] : [];
-}
-
-function told({
-  config: { notify, heartbeat, copyOf, file },
-  status: { untold = [] },
-}: DoctorFacts): readonly Finding[] {
-  const failed = untold.map((text) =>
-    warning(SUBJECT, `people could not be told: ${text}`, "run hotspare notify --test on the machines of the proxies"),
-  );
-  if (notify.length > 0 || heartbeat !== null || copyOf !== null) return failed;
+function told({ config: { notify, heartbeat, copyOf, file } }: DoctorFacts): readonly Finding[] {
+  if (notify.length > 0 || heartbeat !== null || copyOf !== null) return [];
   const text = "nobody would be told if something needed a person";
-  return [...failed, warning(SUBJECT, text, `add notify to ${file}; see docs/notifications.md`)];
+  return [warning(SUBJECT, text, `add notify to ${file}; see docs/notifications.md`)];
 }
 
 /** Checks the file with which a node would restart, in addition to its present configuration. */

@@ -10,7 +10,7 @@ import { diskFindings } from "./disk-findings.ts";
 import { explainedFindings, type ExplainedFinding } from "./explained-findings.ts";
 import type { VaultId } from "../../../../shared/ids.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
-import { warning, type Finding } from "./finding.ts";
+import { passingError, warning, type Finding } from "./finding.ts";
 import { listenerFindings } from "./listener-findings.ts";
 import { poolFindings } from "./pool-findings.ts";
 import { portFindings } from "./port-findings.ts";
@@ -20,6 +20,7 @@ import { isUnheard } from "./trust.ts";
 import { memberFindings, vaultFindings } from "./vault-findings.ts";
 import { versionFindings } from "./version-findings.ts";
 import { visibilityFindings } from "./visibility-findings.ts";
+import { commonFindings } from "../../../../proxy/status/findings/common-findings.ts";
 
 /** Checks that need answers to signed messages. If nodes do not believe this machine, they would blame every node. */
 const SIGNED: ReadonlySet<(facts: DoctorFacts) => readonly Finding[]> = new Set([
@@ -43,6 +44,7 @@ const CHECKS = [
   diskFindings,
   visibilityFindings,
   backupFindings,
+  sharedWithProxies,
   copyFindings,
   serviceFindings,
   poolFindings,
@@ -57,6 +59,12 @@ export function diagnose(facts: DoctorFacts): readonly ExplainedFinding[] {
   const found = used === null ? checked(facts, CHECKS) : [...moving(facts, used), ...checkedElsewhere(facts, used)];
   const hasVault = facts.config.vault.id !== null;
   return explainedFindings(hasVault ? found.map((one) => ({ ...one, text: knownVaultText(one.text) })) : found);
+}
+
+function sharedWithProxies({ status }: DoctorFacts): readonly Finding[] {
+  return commonFindings(status)
+    .flatMap(({ lines }) => lines)
+    .map(({ subject, text, mend, isError }) => (isError ? passingError : warning)(subject, text, mend));
 }
 
 function checked(facts: DoctorFacts, all: readonly ((facts: DoctorFacts) => readonly Finding[])[]): readonly Finding[] {

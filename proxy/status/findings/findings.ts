@@ -1,19 +1,17 @@
 /**
  * What needs attention, from a proxy's status: the worst first, each with what to do about it. Pure. The first one is
- * the sentence at the top of the page.
+ * the sentence at the top of the page. Put a new one into `common-findings.ts`, unless the doctor knows more about it.
  */
-import { addressAdvice, rivalAdvice } from "../../status/address-advice.ts";
-import { backupText, LATE_BACKUP_CURE } from "../../status/backup-status.ts";
-import type { AddressStatus } from "../../status/address-status.ts";
-import { RESTING, RESUME } from "../../status/copy-text.ts";
-import type { ProxyStatus } from "../../status/proxy-status.ts";
-import { spanText } from "../../status/time-text.ts";
+import { addressAdvice, rivalAdvice } from "../address-advice.ts";
+import type { AddressStatus } from "../address-status.ts";
+import type { ProxyStatus } from "../proxy-status.ts";
+import { spanText } from "../time-text.ts";
 import { certificateFindings } from "./certificate-findings.ts";
-import { bad, namesOf, step, warn, withEvents, type Finding, type Step } from "./finding.ts";
+import { bad, namesOf, sentence, step, warn, withEvents, type Finding, type Step } from "./finding.ts";
 import { jobFindings } from "./job-findings.ts";
 import { lostFindings, memberFindings } from "./lost-findings.ts";
 import { nodeFindings } from "./node-findings.ts";
-import { noticeFindings } from "./notice-findings.ts";
+import { commonFindings } from "./common-findings.ts";
 
 type Pool = ProxyStatus["pools"][number];
 type Host = ProxyStatus["hosts"][number];
@@ -71,11 +69,8 @@ function findingsOf(status: ProxyStatus, around: Around): readonly Finding[] {
     ...nodeFindings(status),
     ...others,
     ...withoutVault(status).map(withEvents),
-    ...lateBackups(status),
-    ...clockDispute(status).map(withEvents),
-    ...noticeFindings(status),
+    ...commonFindings(status),
     ...maintenance(status).map(withEvents),
-    ...resting(status),
   ];
   return found.length === 0 ? [well(status)] : found;
 }
@@ -146,7 +141,7 @@ function usedTwice({ ip, rival, rivalProxy }: AddressStatus, self: string): Find
 /** Takes the command from the end of the advice. */
 function stepOf(advice: string, because: string): Step {
   const [, order = advice, command = null] = /^(.*): (systemctl .*)$/.exec(advice) ?? [];
-  return step(`${order.charAt(0).toUpperCase()}${order.slice(1)}.`, because, command);
+  return step(sentence(order), because, command);
 }
 
 function vaultAway({ pools, members }: ProxyStatus): readonly Finding[] {
@@ -254,15 +249,6 @@ function withoutSuccessor({ pools, hosts }: ProxyStatus, around: Around): readon
   ];
 }
 
-function lateBackups({ backups }: ProxyStatus): readonly Finding[] {
-  const late = backups.filter(({ isLate }) => isLate);
-  const [first] = late;
-  if (first === undefined) return [];
-  const headline = `A backup of ${namesOf(late.map(({ pool: id }) => ({ id })))} is late.`;
-  const cure = `${LATE_BACKUP_CURE.charAt(0).toUpperCase()}${LATE_BACKUP_CURE.slice(1)}.`;
-  return [warn(headline, `${late.map(backupText).join("; ")}.`, step(cure, "", "hotspare doctor"))];
-}
-
 function silentHosts({ hosts, pools }: ProxyStatus, around: Around): readonly Finding[] {
   const silent = hosts.filter(isSilent);
   // While a pool waits, the steps for it name these hosts.
@@ -317,23 +303,12 @@ function withoutVault(status: ProxyStatus): readonly Finding[] {
   });
 }
 
-function clockDispute({ clockDispute: dispute }: ProxyStatus): readonly Finding[] {
-  const same = step("Let all machines take their time from the same source.", "", "timedatectl");
-  return dispute === null ? [] : [warn("Two clocks differ.", `${dispute}.`, same)];
-}
-
 function maintenance({ maintenance: present }: ProxyStatus): readonly Finding[] {
   if (present === null) return [];
   const { by, reason, untilMs } = present;
   const end = untilMs === null ? "" : ` until ${new Date(untilMs).toISOString().slice(11, 16)} UTC`;
   const off = step("End it when the work is done.", "", "hotspare maintenance off");
   return [warn(`Maintenance${end}: no host takes over by itself.`, `${by}: ${reason}`, off)];
-}
-
-function resting({ copyOf }: ProxyStatus): readonly Finding[] {
-  if (copyOf === null) return [];
-  const resume = step("Let them begin when they may write to customers.", "", RESUME);
-  return [warn(`This cluster is a copy of ${copyOf}.`, `Its ${RESTING}.`, resume)];
 }
 
 export const isSilent = ({ health, offline }: Host): boolean => health === "down" && offline === null;

@@ -1,7 +1,7 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
-import type { ProxyStatus } from "../../status/proxy-status.ts";
+import type { ProxyStatus } from "../proxy-status.ts";
 import { namesOf, step, warn, type Finding } from "./finding.ts";
-import { nodeRemarks } from "../../status/node-remarks.ts";
+import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 
 export function nodeFindings(status: ProxyStatus): readonly Finding[] {

@@ -1,4 +1,4 @@
-/** One thing on the page that needs attention, with what to do about it. */
+/** One thing that needs attention, with what to do about it. */
 
 /** `bad`: requests fail or wait; `moving`: a host is taking over; `warn`: the next failure could do harm. */
 export type Tone = "ok" | "warn" | "moving" | "bad";
@@ -38,6 +38,9 @@ export const warn = (headline: string, detail: string, ...steps: readonly Step[]
 
 /** Marks what other events tell already. */
 export const withEvents = (finding: Finding): Finding => ({ ...finding, hasEvents: true });
+
+/** Returns a text with a capital and a full stop. */
+export const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 
 /** Returns at most three names, as part of a sentence. */
 export function namesOf(all: readonly { readonly id: string }[]): string {

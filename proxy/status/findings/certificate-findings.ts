@@ -1,7 +1,7 @@
 /** What needs attention about certificates. All nodes of a machine have the same ones, so each is named once. Pure. */
-import { certificateCure } from "../../status/issued-certificates.ts";
-import type { ProxyStatus } from "../../status/proxy-status.ts";
-import { step, type Finding } from "./finding.ts";
+import { certificateCure } from "../issued-certificates.ts";
+import type { ProxyStatus } from "../proxy-status.ts";
+import { sentence, step, type Finding } from "./finding.ts";
 
 const REPLACE = step(
   "Replace the certificate and its key.",
@@ -35,7 +35,7 @@ const ordersOf = (concerns: readonly Concern[]): readonly Finding[] =>
     const headline = first?.isRejected
       ? `Clients reject the certificate of ${name}.`
       : `The proxies get no new certificate for ${name}.`;
-    const order = step(`${cure.charAt(0).toUpperCase()}${cure.slice(1)}.`, "", "hotspare status");
+    const order = step(sentence(cure), "", "hotspare status");
     return { tone: first?.isRejected ? "bad" : "warn", headline, detail: `${reason}.`, steps: [order] };
   });
 

@@ -1,7 +1,7 @@
 /** Jobs that wait although their time has come, as a matter of their pool. Pure. */
 import { jobProblems } from "../../../shared/wire/job-report.ts";
-import { busyText } from "../../status/busy-workers.ts";
-import type { ProxyStatus } from "../../status/proxy-status.ts";
+import { busyText } from "../busy-workers.ts";
+import type { ProxyStatus } from "../proxy-status.ts";
 import { step, warn, type Finding } from "./finding.ts";
 
 type Pool = ProxyStatus["pools"][number];

@@ -3,7 +3,7 @@
  * when it was over. What passes within a minute is not told, nor what other events tell already.
  */
 import type { ChangeEvent } from "../../core/change-events.ts";
-import type { ProxyStatus } from "../../status/proxy-status.ts";
+import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
 
 /** Returns a function for the status of each minute. */

@@ -1,9 +1,9 @@
-/** What is wrong with the data in the vault, on the page: pools that no configuration names, and members that do not vote. Pure. */
-import { lostPoolsName } from "../../status/lost-pools.ts";
-import type { ProxyStatus } from "../../status/proxy-status.ts";
+/** What is wrong with the data in the vault: pools that no configuration names, and members that do not vote. Pure. */
+import { lostPoolsName } from "../lost-pools.ts";
+import type { ProxyStatus } from "../proxy-status.ts";
 import { membersRemark, strangersHere } from "../../../shared/vault/members/member-states.ts";
 import { MAJORITY, MEMBERS } from "../../../shared/vault/members/register.ts";
-import { bad, step, warn, type Finding } from "./finding.ts";
+import { bad, sentence, step, warn, type Finding } from "./finding.ts";
 
 /** After a rename in all copies of the configuration everything is served, and yet clients miss their data. */
 export function lostFindings({ lostPools }: ProxyStatus): readonly Finding[] {
@@ -32,10 +32,8 @@ export function memberFindings({ members, self }: ProxyStatus): readonly Finding
   const [headline = "", ...detail] = votes === MEMBERS ? reasons.join(": ").split(". ") : [count, reasons.join(": ")];
   const cure = CURES[order] ?? (strangersHere(members).length > 0 ? `Repair ${here}.` : "Repair its machine.");
   const finding = votes < MAJORITY ? bad : warn;
-  return [finding(capital(`${headline}.`), `${detail.join(". ")}.`, step(cure, mend ?? "", command))];
+  return [finding(sentence(headline), `${detail.join(". ")}.`, step(cure, mend ?? "", command))];
 }
-
-const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 
 const CURES: Readonly<Record<string, string>> = {
   start: "Start the member on its machine.",
