@@ -28,9 +28,9 @@ export function runEntry(connection: SqliteConnection, view: SchemaView, sql: st
     if (definitions !== "") operations.push({ type: "sql", sql: definitions, parameters: [] });
     definitions = "";
   };
-  const mode: AuthorizerMode = { type: "schema", sql, repeated: "definitions" };
   let rest = sql;
   for (;;) {
+    const mode: AuthorizerMode = { type: "schema", sql, rest, repeated: "definitions" };
     connection.authorizer.derived = view.derived;
     const statement = guarded(connection, mode, () => compileFirst(connection, rest));
     if (statement === null) break;
@@ -54,9 +54,9 @@ export function runEntry(connection: SqliteConnection, view: SchemaView, sql: st
  * fit into a record.
  */
 export function runWholeEntry(connection: SqliteConnection, view: SchemaView, sql: string): readonly Operation[] {
-  const mode: AuthorizerMode = { type: "schema", sql, repeated: "entry" };
   let rest = sql;
   for (;;) {
+    const mode: AuthorizerMode = { type: "schema", sql, rest, repeated: "entry" };
     connection.authorizer.derived = view.derived;
     const statement = guarded(connection, mode, () => compileFirst(connection, rest));
     if (statement === null) break;
@@ -68,7 +68,7 @@ export function runWholeEntry(connection: SqliteConnection, view: SchemaView, sq
 }
 
 /**
- * Refuses functions with random or time values in defaults and triggers. The authorizer does not see those, but
+ * Refuses functions with random or time values in defaults and triggers. The authorizer does not always see those, but
  * SQLite's bytecode does.
  */
 function refuseChance({ database }: SqliteConnection, sql: string): void {

@@ -6,7 +6,7 @@
  * separate caches (`connection.ts`).
  */
 import { constants } from "node:sqlite";
-import { foldName, withoutComments } from "./sql-tokens.ts";
+import { foldName, splitDefaults, withoutComments } from "./sql-tokens.ts";
 import { isSystemName } from "./system-names.ts";
 
 export type AuthorizerMode =
@@ -20,6 +20,8 @@ export type AuthorizerMode =
   | {
       readonly type: "schema";
       readonly sql: string;
+      /** The text from the statement on that SQLite compiles. */
+      readonly rest: string;
       /**
        * `definitions`: every host runs the definitions, and receives the rows that the other statements change.
        * `entry`: every host runs the whole entry.
@@ -108,7 +110,9 @@ function judge(mode: AuthorizerMode, action: Action, repeats: boolean): string |
     case "write":
       return judgeWrite(action);
     case "schema":
-      return judgeSchema(action) ?? (repeats || mode.repeated === "entry" ? judgeDeterminism(mode.sql, action) : null);
+      return (
+        judgeSchema(action) ?? (repeats || mode.repeated === "entry" ? judgeDeterminism(mode, action, repeats) : null)
+      );
   }
 }
 
@@ -157,8 +161,17 @@ export const differsByHost = (name: string, sql: string): boolean =>
   CHANCE_FUNCTIONS.has(name) || (CLOCK_FUNCTIONS.has(name) && readsClock(sql));
 
 /** Refuses such functions in statements that every host runs, because the results must be equal. */
-function judgeDeterminism(sql: string, { code, second }: Action): string | null {
+function judgeDeterminism(
+  { sql, rest }: { readonly sql: string; readonly rest: string },
+  { code, second }: Action,
+  repeats: boolean,
+): string | null {
   if (code !== constants.SQLITE_FUNCTION || !differsByHost(second, sql)) return null;
+  // From version 3.54 on SQLite also asks about defaults. A definition does not call them, and `run-entry.ts` finds
+  // those that a write calls.
+  const { defaults, others } = splitDefaults(rest);
+  const call = new RegExp(String.raw`\b${second}${second.startsWith("current_") ? "\\b" : " ?\\("}`, "i");
+  if (!call.test(others) && (!repeats || call.test(defaults))) return null;
   return `${second}() returns a different value on every host; fill the column with a later UPDATE or INSERT, or use it as the column's DEFAULT`;
 }
 

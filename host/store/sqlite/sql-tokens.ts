@@ -14,6 +14,20 @@ export const bareSql = (sql: string): string =>
 /** Returns the text with a space for each comment. */
 export const withoutComments = (sql: string): string => sql.replaceAll(NOISE, (part) => (isComment(part) ? " " : part));
 
+/** Returns the values after `DEFAULT` in the first statement of a text, and everything else of it, as `bareSql` does. */
+export function splitDefaults(sql: string): { readonly defaults: string; readonly others: string } {
+  const statement = /[^; ][^;]*/.exec(bareSql(sql))?.[0] ?? "";
+  const parts = { defaults: "", others: "" };
+  /** Of the parentheses of a default; `null`: the token belongs to none. */
+  let depth: number | null = null;
+  for (const [token] of statement.matchAll(/\w+|\S/g)) {
+    parts[depth === null ? "others" : "defaults"] += `${token} `;
+    if (depth === null) depth = token === "DEFAULT" ? 0 : null;
+    else depth = depth + Number(token === "(") - Number(token === ")") || null;
+  }
+  return parts;
+}
+
 /** The places of a statement that take values. */
 export interface Places {
   /** Number of values without a name, which `?` takes, or `?1`. */

@@ -1,4 +1,6 @@
+import { constants } from "node:sqlite";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { SqlAuthorizer } from "../../../host/store/sqlite/authorizer.ts";
 import { dump, errorOf, Replicas, thrownBy, valueOf } from "./replicas.ts";
 
 const SCHEMA = [
@@ -101,5 +103,26 @@ describe("a write is allowed", () => {
   ])("%s", (sql) => {
     valueOf(replicas.write((db) => db.prepare(sql).all()));
     expect(dump(replicas.primary.file)).toEqual(dump(replicas.standby.file));
+  });
+});
+
+describe("an authorizer that is asked about defaults, as from SQLite 3.54 on", () => {
+  /** Asks what SQLite asks for a definition that names the function. */
+  function allows(sql: string, name: string): boolean {
+    const authorizer = new SqlAuthorizer();
+    authorizer.mode = { type: "schema", sql, rest: sql, repeated: "definitions" };
+    authorizer.authorize(constants.SQLITE_CREATE_TABLE, "t", null, "main", null);
+    return authorizer.authorize(constants.SQLITE_FUNCTION, null, name, null, null) === constants.SQLITE_OK;
+  }
+
+  it.each([
+    ["create table t (a text default current_timestamp)", "current_timestamp", true],
+    ["-- a;\n ; create table t (a DATETIME DEFAULT(datetime('now', '(')), b)", "datetime", true],
+    ["create table t (a default (lower(hex(randomblob(4))))); update t set a = randomblob(4)", "randomblob", true],
+    ["create table t (a default (random()), b check (b < random()))", "random", false],
+    ["create table t as select random()", "random", false],
+    ["create table t as select * from chances; create table u (a default (random()))", "random", false],
+  ])("judges %j", (sql, name, isAllowed) => {
+    expect(allows(sql, name)).toBe(isAllowed);
   });
 });
