@@ -145,7 +145,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   {
     name: "undo",
     summary: "put back what was deleted from a pool",
-    load: async () => (await import("./import-export/undo.ts")).undoCommand,
+    load: async () => (await import("./import-export/undo/undo.ts")).undoCommand,
   },
   {
     name: "vault",

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
-import { findLostRows, putRowsBack } from "../../../deploy/cli/import-export/lost-rows.ts";
+import { findLostRows, putRowsBack } from "../../../deploy/cli/import-export/undo/lost-rows.ts";
 
 interface Undone {
   readonly lost: ReturnType<typeof findLostRows>;

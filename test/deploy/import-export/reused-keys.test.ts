@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { putBack } from "../../../deploy/cli/import-export/undo-in-server.ts";
-import { undo, type UndoChoices } from "../../../deploy/cli/import-export/undo.ts";
+import { putBack } from "../../../deploy/cli/import-export/undo/undo-in-server.ts";
+import { undo, type UndoChoices } from "../../../deploy/cli/import-export/undo/undo.ts";
 import type { CommandContext } from "../../../deploy/cli/terminal/command.ts";
 
 const ORDERS = `create table orders (id integer primary key, customer, at, status default 'new', currency default 'EUR', country default 'DE', touched);

@@ -1,13 +1,13 @@
 /** The present database of an existing server. `undo` writes to it like any other program that opens the file. */
 import { join, relative } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
-import type { PoolId } from "../../../shared/ids.ts";
-import { servingHost } from "../cluster/cluster-client.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
-import { withClient } from "../cluster/with-client.ts";
-import type { CommandContext } from "../terminal/command.ts";
+import type { Config } from "../../../../shared/config/settings/config.ts";
+import { HotspareError, isHotspareError, reasonOf } from "../../../../shared/errors.ts";
+import type { PoolId } from "../../../../shared/ids.ts";
+import { servingHost } from "../../cluster/cluster-client.ts";
+import { nodesOnThisMachine, thisMachine } from "../../cluster/nodes-on-this-machine.ts";
+import { withClient } from "../../cluster/with-client.ts";
+import type { CommandContext } from "../../terminal/command.ts";
 import { putRowsBack, type Look, type Present } from "./lost-rows.ts";
 
 const LOCK_TIMEOUT_MS = 10_000;

@@ -4,26 +4,26 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import type { Command } from "commander";
-import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError } from "../../../shared/errors.ts";
-import { choosePool } from "../cluster/choose-pool.ts";
-import { readNames } from "../cluster/operation.ts";
-import { commandLine } from "../terminal/command-line.ts";
-import { safeText } from "../terminal/safe-text.ts";
+import type { Config } from "../../../../shared/config/settings/config.ts";
+import { HotspareError } from "../../../../shared/errors.ts";
+import { choosePool } from "../../cluster/choose-pool.ts";
+import { readNames } from "../../cluster/operation.ts";
+import { commandLine } from "../../terminal/command-line.ts";
+import { safeText } from "../../terminal/safe-text.ts";
 import {
   configuredCommand,
   withPool,
   type CommandContext,
   type CommandOptions,
   type JsonOption,
-} from "../terminal/command.ts";
-import { confirm, type YesOption } from "../terminal/confirm.ts";
-import { plainTable } from "../terminal/plain-table.ts";
-import { vaultPlace } from "../vault-reader/open-vault.ts";
-import { databaseIn } from "./database-in.ts";
+} from "../../terminal/command.ts";
+import { confirm, type YesOption } from "../../terminal/confirm.ts";
+import { plainTable } from "../../terminal/plain-table.ts";
+import { vaultPlace } from "../../vault-reader/open-vault.ts";
+import { databaseIn } from "../database-in.ts";
 import { findLostRows, pastTable, referencesOf, type Look, type LostRows, type Present } from "./lost-rows.ts";
-import { printNearby } from "./restore.ts";
-import { restoreState, type StateChoice } from "./restore-state.ts";
+import { printNearby } from "../restore.ts";
+import { restoreState, type StateChoice } from "../restore-state.ts";
 import { findReusedKeys, PastNumbers, type ReusedKeys } from "./reused-keys.ts";
 import { openApplication } from "./undo-in-application.ts";
 import { openServer, requirePrimaryHere } from "./undo-in-server.ts";

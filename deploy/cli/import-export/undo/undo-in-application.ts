@@ -3,16 +3,16 @@
  * primary write what is missing, as it writes for a worker beside another host.
  */
 import { DatabaseSync } from "node:sqlite";
-import type { Query } from "../../../host/app/app-worker.ts";
-import { writeText } from "../../../host/app/workers/worker-call-text.ts";
-import { MAX_QUERIES } from "../../../host/app/workers/worker-messages.ts";
-import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
-import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
-import type { PoolId } from "../../../shared/ids.ts";
-import { withClient } from "../cluster/with-client.ts";
-import { write } from "../jobs/ask-jobs.ts";
-import type { CommandContext } from "../terminal/command.ts";
+import type { Query } from "../../../../host/app/app-worker.ts";
+import { writeText } from "../../../../host/app/workers/worker-call-text.ts";
+import { MAX_QUERIES } from "../../../../host/app/workers/worker-messages.ts";
+import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import type { Config } from "../../../../shared/config/settings/config.ts";
+import { HotspareError, reasonOf } from "../../../../shared/errors.ts";
+import type { PoolId } from "../../../../shared/ids.ts";
+import { withClient } from "../../cluster/with-client.ts";
+import { write } from "../../jobs/ask-jobs.ts";
+import type { CommandContext } from "../../terminal/command.ts";
 import {
   differs,
   missingIn,
@@ -25,8 +25,8 @@ import {
   type Present,
   type Shape,
 } from "./lost-rows.ts";
-import { restoreState } from "./restore-state.ts";
-import type { TargetOptions } from "./target-file.ts";
+import { restoreState } from "../restore-state.ts";
+import type { TargetOptions } from "../target-file.ts";
 
 interface PoolCopy {
   readonly pool: PoolId;

@@ -3,8 +3,8 @@
  * then. Rows that came later stay.
  */
 import type { DatabaseSync } from "node:sqlite";
-import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { HotspareError } from "../../../../shared/errors.ts";
 
 export interface LostRows {
   readonly table: string;

@@ -6,7 +6,7 @@
  * highest ones that both states have. Nothing tells for certain whether a row was replaced or changed, so a person decides.
  */
 import type { DatabaseSync } from "node:sqlite";
-import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { parentsFirst, referencesOf, reusableKey, shapeOf, tablesOf } from "./lost-rows.ts";
 
 export interface ReusedKeys {
