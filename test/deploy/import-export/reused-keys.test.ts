@@ -54,7 +54,7 @@ class Shop {
     this.printed = "";
     const context = { print: (text: string) => void (this.printed += `${text}\n`) } as CommandContext;
     await undo(
-      { db, leftAlone: [], write: async (...all) => (meanwhile(), putBack(db, ...all)) },
+      { db, leftAlone: [], canSkipTriggers: true, write: async (...all) => (meanwhile(), putBack(db, ...all)) },
       { yes: true, ...choices },
       context,
     );
@@ -173,4 +173,50 @@ test("undo brings every order back with its own lines, whatever was deleted and 
     }),
     { seed: 1, numRuns: 150 },
   );
+});
+
+/** Each line adds to the total of its order, and takes from the stock. */
+function shopWithTriggers(): Shop {
+  const shop = new Shop(`create table orders (id integer primary key, customer, at, total default 0);
+    ${LINES["numbers of their own"]};
+    create table stock (count); insert into stock values (100);
+    create virtual table words using fts5(product);
+    create trigger found after insert on lines begin insert into words (rowid, product) values (new.id, new.product); end;
+    create trigger lost after delete on lines begin delete from words where rowid = old.id; end;
+    create trigger sold after insert on lines begin
+      update orders set total = total + length(new.product) where id = new.o; update stock set count = count - 1;
+    end`);
+  shop.order("ann", "piano", "pen");
+  shop.order("bob", "sofa");
+  shop.remember();
+  shop.db.exec("delete from orders");
+  return shop;
+}
+
+test.each([
+  ["skip", 97],
+  ["run", 94],
+] as const)(
+  "undo asks before triggers take rows for new ones, and doubles no total if they %s",
+  async (triggers, stock) => {
+    const shop = shopWithTriggers();
+    const values = (sql: string): unknown[] => shop.db.prepare(sql).all().flatMap(Object.values);
+    const schema = values("select sql from sqlite_schema where type = 'trigger'");
+    await expect(shop.undo()).rejects.toThrow(/new ones: sold changes orders.total, stock.count\. .*--triggers skip/);
+    expect(shop.orders).toEqual([]);
+    await shop.undo({ triggers });
+    expect(values("select total from orders")).toEqual([8, 4]);
+    expect(values("select count from stock")).toEqual([stock]);
+    expect(values("select count(*) from words where words match 'sofa'")).toEqual([1]);
+    expect(values("select sql from sqlite_schema where type = 'trigger'")).toEqual(schema);
+    await shop.undo();
+    expect(shop.orders).toEqual(["ann: pen,piano", "bob: sofa"]);
+  },
+);
+
+test("undo says that --table leaves the lines of the orders out", async () => {
+  const shop = afterMistake(LINES["numbers of their own"]);
+  await shop.undo({ table: "orders", renumber: "orders" });
+  expect(shop.printed).toContain("lines refers to these rows, and lacks 3 of its own");
+  expect(shop.printed).not.toContain("In lines");
 });

@@ -21,8 +21,15 @@ export interface Present {
   readonly db: DatabaseSync;
   /** Tables that the command never changes, in small letters. */
   readonly leftAlone: readonly string[];
+  readonly canSkipTriggers: boolean;
   /** Returns how many rows came back. */
-  readonly write: (look: Look, withChanges: boolean) => Promise<number>;
+  readonly write: (look: Look, how: Writing) => Promise<number>;
+}
+
+export interface Writing {
+  /** Also gives changed rows their former values. */
+  readonly withChanges: boolean;
+  readonly skipsTriggers: boolean;
 }
 
 /**

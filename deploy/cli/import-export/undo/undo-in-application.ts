@@ -13,6 +13,7 @@ import type { PoolId } from "../../../../shared/ids.ts";
 import { withClient } from "../../cluster/with-client.ts";
 import { write } from "../../jobs/ask-jobs.ts";
 import type { CommandContext } from "../../terminal/command.ts";
+import { formerValues } from "./insert-triggers.ts";
 import {
   differs,
   missingIn,
@@ -58,7 +59,8 @@ export async function openApplication(
   return {
     db,
     leftAlone: tablesLeftAlone(db),
-    write: async (look, withChanges) =>
+    canSkipTriggers: false,
+    write: async (look, { withChanges }) =>
       await withClient(config, context, async (client) => {
         let back = 0;
         db.exec("begin; pragma defer_foreign_keys = on");
@@ -100,6 +102,7 @@ function* statements(db: DatabaseSync, lost: readonly LostRows[], withChanges: b
     lost.map(({ table }) => table),
   ).map((table) => shapeOf(db, table));
   for (const shape of tables) yield* insertions(db, shape, withChanges);
+  yield* formerValues(db, lost, withChanges);
   if (withChanges) for (const shape of tables) yield* updates(db, shape);
 }
 

@@ -8,7 +8,8 @@ import { servingHost } from "../../cluster/cluster-client.ts";
 import { nodesOnThisMachine, thisMachine } from "../../cluster/nodes-on-this-machine.ts";
 import { withClient } from "../../cluster/with-client.ts";
 import type { CommandContext } from "../../terminal/command.ts";
-import { putRowsBack, type Look, type Present } from "./lost-rows.ts";
+import { findTriggerWrites, formerValues, withoutTriggers } from "./insert-triggers.ts";
+import { putRowsBack, type Look, type Present, type Writing } from "./lost-rows.ts";
 
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -27,12 +28,12 @@ export function openServer(
   context: CommandContext,
 ): Present {
   const db = new DatabaseSync(join(data, relative(past, file)), { timeout: LOCK_TIMEOUT_MS });
-  const write = async (look: Look, withChanges: boolean): Promise<number> => {
+  const write = async (look: Look, how: Writing): Promise<number> => {
     // The pool may have moved while the state was restored, and while the user read what was lost.
     await requirePrimaryHere(pool, config, context);
-    return putBack(db, look, withChanges);
+    return putBack(db, look, how);
   };
-  return { db, leftAlone: [], write };
+  return { db, leftAlone: [], canSkipTriggers: true, write };
 }
 
 /** Only the primary's server has the present data, and only its host publishes what is written there. @throws {HotspareError} HS_USAGE */
@@ -43,11 +44,15 @@ export async function requirePrimaryHere(pool: PoolId, config: Config, context: 
 }
 
 /** Looks again inside the transaction, because the server has gone on meanwhile. Returns how many rows came back. */
-export function putBack(db: DatabaseSync, look: Look, withChanges: boolean): number {
+export function putBack(db: DatabaseSync, look: Look, { withChanges, skipsTriggers }: Writing): number {
   try {
     // Tables may refer to one another in any order.
     db.exec("begin immediate; pragma defer_foreign_keys = on");
-    const back = putRowsBack(db, look({ isRacing: false }), withChanges);
+    const lost = look({ isRacing: false });
+    const skipped = skipsTriggers ? findTriggerWrites(db, lost).map(({ trigger }) => trigger) : [];
+    const corrections = skipsTriggers ? [] : formerValues(db, lost, withChanges);
+    const back = withoutTriggers(db, skipped, () => putRowsBack(db, lost, withChanges));
+    for (const [sql, ...values] of corrections) db.prepare(sql).run(...values);
     db.exec("commit");
     return back;
   } catch (error) {

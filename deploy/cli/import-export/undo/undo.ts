@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
-import type { Command } from "commander";
+import { Option, type Command } from "commander";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
 import { choosePool } from "../../cluster/choose-pool.ts";
@@ -21,7 +21,16 @@ import { confirm, type YesOption } from "../../terminal/confirm.ts";
 import { plainTable } from "../../terminal/plain-table.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
-import { findLostRows, pastTable, referencesOf, type Look, type LostRows, type Present } from "./lost-rows.ts";
+import { findTriggerWrites, type TriggerWrite } from "./insert-triggers.ts";
+import {
+  findLostRows,
+  tablesOf,
+  pastTable,
+  referencesOf,
+  type Look,
+  type LostRows,
+  type Present,
+} from "./lost-rows.ts";
 import { printNearby } from "../restore.ts";
 import { restoreState, type StateChoice } from "../restore-state.ts";
 import { findReusedKeys, PastNumbers, type ReusedKeys } from "./reused-keys.ts";
@@ -38,8 +47,12 @@ export interface UndoChoices extends JsonOption, YesOption {
   readonly changed?: true;
   readonly renumber?: string;
   readonly sameRows?: string;
+  readonly triggers?: "run" | "skip";
   readonly dryRun?: true;
 }
+
+/** People repeat an option as often as they use a comma. */
+const more = (names: string, before?: string): string => (before === undefined ? names : `${before},${names}`);
 
 export function undoCommand(command: Command, context: CommandContext): void {
   command
@@ -47,10 +60,20 @@ export function undoCommand(command: Command, context: CommandContext): void {
       "Puts back what was deleted from a pool since a time, while it serves. Later rows stay. For an existing server, run it on the machine of the primary.",
     )
     .requiredOption("--at <time>", 'when it was right, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
-    .option("--table <names>", "only these tables, separated by commas")
+    .option("--table <names>", "only these tables, separated by commas", more)
     .option("--changed", "also give changed rows their former values")
-    .option("--renumber <names>", "in these tables newer rows have the numbers of deleted ones, which get new numbers")
-    .option("--same-rows <names>", "in these tables rows that look like newer ones were only changed")
+    .option(
+      "--renumber <names>",
+      "in these tables newer rows have the numbers of deleted ones, which get new numbers",
+      more,
+    )
+    .option("--same-rows <names>", "in these tables rows that look like newer ones were only changed", more)
+    .addOption(
+      new Option("--triggers <what>", "whether triggers for new rows run for those that come back").choices([
+        "run",
+        "skip",
+      ]),
+    )
     .option("--dry-run", "only show what was deleted or changed")
     .option("--yes", "do not ask")
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
@@ -92,11 +115,15 @@ async function run(config: Config, options: UndoOptions, context: CommandContext
 }
 
 export async function undo(
-  { db, leftAlone, write }: Present,
+  { db, leftAlone, canSkipTriggers, write }: Present,
   options: UndoChoices,
   context: CommandContext,
 ): Promise<void> {
-  const { changed, dryRun, yes, json } = options;
+  const { changed, triggers, dryRun, yes, json } = options;
+  if (triggers === "skip" && !canSkipTriggers)
+    throw new HotspareError("HS_USAGE", {
+      reason: "an application's pool always runs its triggers. Use --triggers run",
+    });
   const wanted = options.table === undefined ? null : readNames(options.table);
   const isLeftAlone = (name: string): boolean => leftAlone.includes(name.toLowerCase());
   const refused = wanted?.filter(isLeftAlone) ?? [];
@@ -105,8 +132,8 @@ export async function undo(
       reason: `Hotspare or a trigger writes ${refused.join(", ")}, where old rows would do harm. hotspare sql --at shows them`,
     });
   const [renumber, sameRows] = [pastTables(db, options.renumber), pastTables(db, options.sameRows)];
-  const findLost = (): readonly LostRows[] =>
-    findLostRows(db, wanted && [...wanted, ...renumber]).filter(
+  const findLost = (tables = wanted && [...wanted, ...renumber]): readonly LostRows[] =>
+    findLostRows(db, tables).filter(
       (one) => !isLeftAlone(one.table) && (one.isDropped || one.deleted > 0 || one.changed > 0),
     );
   const numbers = new PastNumbers(db);
@@ -118,25 +145,49 @@ export async function undo(
   if (!json) context.print([textOf(lost), ...reused.map(reusedText)].join("\n"));
   const undecided = (found: readonly ReusedKeys[]): readonly ReusedKeys[] =>
     found.filter(({ table }) => !renumber.includes(table) && !sameRows.includes(table));
-  if (dryRun !== true) requireNone(undecided(reused));
-  else if (!json && undecided(reused).length > 0) context.print(questionOf(undecided(reused)));
+  const requireAnswers = (found: readonly ReusedKeys[]): void => {
+    const writes = triggers === undefined ? findTriggerWrites(db, withReused(findLost(), found)) : [];
+    const questions = [...reuseQuestion(undecided(found)), ...triggerQuestion(writes, canSkipTriggers)];
+    if (questions.length === 0) return;
+    if (dryRun !== true)
+      throw new HotspareError("HS_USAGE", { reason: `nothing was put back, because ${questions.join(". Also, ")}` });
+    if (!json) for (const question of questions) context.print(`Before rows can come back: ${question}`);
+  };
+  requireAnswers(reused);
   const isWanted = reused.length > 0 || lost.some((one) => one.isDropped || one.deleted > 0 || changed === true);
   const isDone =
     dryRun !== true && isWanted && (await confirm("Put them back?", yes || json ? { yes: true } : {}, context));
   let offsets: ReadonlyMap<string, bigint> = new Map();
   const look: Look = ({ isRacing }) => {
-    requireNone(undecided(reusedIn(db, findLost())));
+    requireAnswers(reusedIn(db, findLost()).filter(({ table }) => !sameRows.includes(table)));
     offsets = numbers.renumber({ tables: renumber, isRacing });
     return (lost = findLost());
   };
-  const back = isDone ? await write(look, changed === true) : 0;
-  const renumbered = [...offsets].map(([table, offset]) => ({ table, added: Number(offset) }));
+  const back = isDone ? await write(look, { withChanges: changed === true, skipsTriggers: triggers === "skip" }) : 0;
+  const isChosen = (table: string): boolean => lost.some((one) => one.table === table);
+  const renumbered = [...offsets]
+    .filter(([table]) => isChosen(table))
+    .map(([table, offset]) => ({ table, added: Number(offset) }));
   if (json) return context.print(JSON.stringify({ tables: lost, reused, renumbered, isDone, back }));
   const notes = renumbered.map(
     ({ table, added }) => `In ${table}, rows that needed a new number have their old one plus ${added}.`,
   );
+  const children = tablesOf(db, "past").filter(
+    (table) => wanted !== null && !isChosen(table) && referencesOf(db, table).some(({ parent }) => isChosen(parent)),
+  );
+  const leftOut = findLost(children).filter(({ deleted }) => deleted > 0);
   if (isDone) context.print([...notes, resultText(lost, { back, withChanges: changed === true })].join("\n"));
+  else if (!isWanted && lost.length > 0)
+    context.print("No row is missing. --changed gives the changed ones their former values.");
+  for (const { table, deleted } of leftOut)
+    context.print(
+      safeText(`${table} refers to these rows, and lacks ${deleted} of its own. Add it to --table to get them back.`),
+    );
 }
+
+/** Rows whose number a newer one has count as changed until they get another one. */
+const withReused = (lost: readonly LostRows[], reused: readonly ReusedKeys[]): readonly LostRows[] =>
+  lost.map((one) => ({ ...one, deleted: one.deleted + (reused.find(({ table }) => table === one.table)?.rows ?? 0) }));
 
 const pastTables = (db: DatabaseSync, names = ""): readonly string[] =>
   readNames(names).map((name) => pastTable(db, name));
@@ -155,19 +206,31 @@ const reusedText = ({ table, rows, example }: ReusedKeys): string =>
     `In ${table}, ${rows} of the changed rows look like newer rows with the number of a deleted one. ${example}`,
   );
 
-function questionOf(reused: readonly ReusedKeys[]): string {
-  const names = reused.map(({ table }) => table).join(",");
-  const [renumber, same] = ["--renumber", "--same-rows"].map((option) => commandLine(option, names));
-  return `If these are newer rows, add ${renumber}: they stay, and the deleted ones come back with new numbers. If they are the old rows with other values, add ${same}`;
+/** A wrong guess would give old lines to new orders, or overwrite new orders. */
+function reuseQuestion(reused: readonly ReusedKeys[]): readonly string[] {
+  if (reused.length === 0) return [];
+  const names = reused.map(({ table }) => table);
+  const [renumber, same] = ["--renumber", "--same-rows"].map((option) => commandLine(option, names.join(",")));
+  return [
+    `rows of ${names.join(", ")} look like newer ones. If these are newer rows, add ${renumber}: they stay, and the deleted ones come back with new numbers. If they are the old rows with other values, add ${same}`,
+  ];
 }
 
-/** A wrong guess would give old lines to new orders, or overwrite new orders. @throws {HotspareError} HS_USAGE */
-function requireNone(reused: readonly ReusedKeys[]): void {
-  if (reused.length === 0) return;
-  const names = reused.map(({ table }) => table).join(", ");
-  const reason = `nothing was put back, because rows of ${names} look like newer ones. ${questionOf(reused)}`;
-  throw new HotspareError("HS_USAGE", { reason });
+function triggerQuestion(writes: readonly TriggerWrite[], canSkip: boolean): readonly string[] {
+  if (writes.length === 0) return [];
+  const effects = [...Map.groupBy(writes, ({ trigger }) => trigger)].map(
+    ([trigger, own]) =>
+      `${trigger} changes ${own.map(({ table, column }) => (column === null ? table : `${table}.${column}`)).join(", ")}`,
+  );
+  const otherwise = canSkip ? "add --triggers skip" : "add it all the same, and correct those other rows afterwards";
+  return [
+    safeText(
+      `triggers would take the rows for new ones: ${effects.join("; ")}. The rows that come back get their former values in any case. If other rows need the change again, because deleting has taken it back, add --triggers run. Otherwise ${otherwise}`,
+    ),
+  ];
 }
+
+const LATER = "If rows were added after that time and deleted, too, run the same command with a later time.";
 
 function resultText(
   lost: readonly LostRows[],
@@ -184,12 +247,12 @@ function resultText(
           `${changed} rows have other values now, or a newer row has their key. They were left as they are; hotspare restore --at has them.`,
         ]
       : []),
-    "If rows were added after that time and deleted, too, run the same command with a later time.",
+    LATER,
   ].join("\n");
 }
 
 function textOf(lost: readonly LostRows[]): string {
-  if (lost.length === 0) return "nothing was deleted or changed since then";
+  if (lost.length === 0) return `nothing was deleted or changed of what was there at that time\n${LATER}`;
   const rows = lost.map(({ table, deleted, changed, isDropped }) => [
     table,
     deleted,
