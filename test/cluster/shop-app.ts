@@ -15,6 +15,12 @@ export const schema: readonly SchemaEntry[] = [
         insert into search (rowid, customer) values (new.id, new.customer);
       end;`,
   },
+  {
+    id: "bills",
+    sql: `create table bill (id text primary key, total integer not null default 0) strict;
+      create table part (bill text not null references bill, price integer not null, primary key (bill, price)) strict;
+      create trigger part_insert after insert on part begin update bill set total = total + new.price where id = new.bill; end;`,
+  },
   jobTables,
 ];
 

@@ -125,3 +125,17 @@ test("a new order takes the number of a deleted one while the command works: no 
   expect([code, err]).toEqual([64, expect.stringContaining("newer rows have taken their numbers meanwhile")]);
   expect(await state(nodes)).toMatchObject({ orders: [{ customer: "dora" }], lines: { n: 0 } });
 });
+
+test("a trigger that adds up the parts of a bill is named first, and doubles no total", async () => {
+  const nodes = await shop();
+  await post(nodes, "/mistakes", {
+    sql: "insert into bill (id) values ('a'); insert into part values ('a', 3), ('a', 4)",
+  });
+  const before = await moment();
+  await post(nodes, "/mistakes", { sql: "delete from part; delete from bill" });
+  const undo = (...more: string[]): Promise<string> => nodes.command("undo", "--at", before, "--yes", ...more);
+  await expect(undo()).rejects.toThrow(/part_insert\s+changes\s+bill\.total/);
+  await expect(undo("--triggers", "skip")).rejects.toThrow(/always runs its triggers/);
+  expect(await undo("--table", "bill", "--table", "part", "--triggers", "run")).toContain("3 rows are back");
+  expect(JSON.parse(await nodes.command("sql", "--json", "select total from bill"))).toEqual({ rows: [{ total: 7 }] });
+});

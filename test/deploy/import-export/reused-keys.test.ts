@@ -220,3 +220,11 @@ test("undo says that --table leaves the lines of the orders out", async () => {
   expect(shop.printed).toContain("lines refers to these rows, and lacks 3 of its own");
   expect(shop.printed).not.toContain("In lines");
 });
+
+test("a repeated undo knows the orders that are back, after the program has worked on them", async () => {
+  const shop = afterMistake(LINES["numbers of their own"]);
+  await shop.undo({ renumber: "orders,lines" });
+  shop.db.exec("update orders set status = 'sent', currency = 'USD', country = 'US' where id > 10000");
+  await shop.undo({ renumber: "orders,lines" });
+  expect(shop.orders).toEqual(ALL);
+});

@@ -132,25 +132,41 @@ function firstReused(db: DatabaseSync, table: string, key: string | null): strin
  */
 function alike(db: DatabaseSync, table: string, key: string): string {
   const columns = valueColumns(db, table, key);
+  const kept = ["0", ...columns.map((column) => `(${same(column)})`)].join(" + ");
+  const own = ["0", ...marks(db, table, key)].join(" + ");
+  const isChanged = `2 * (${kept}) >= ${columns.length} and exists (${neighbours(table, key)}) and ${own} > 0`;
+  return `((${identical(db, table, key)}) or (${isChanged}))`;
+}
+
+/** For each value of `p`: 0 if a neighbour has it too, and otherwise 1 if `m` has it and -1 if not. */
+function marks(db: DatabaseSync, table: string, key: string): readonly string[] {
   const references = referencesOf(db, table).map(({ from }) => from);
-  const number = quoteName(key);
-  const near = `select 1 from past.${quoteName(table)} o where o.${number} between p.${number} - ${NEIGHBOURS} and p.${number} + ${NEIGHBOURS} and o.${number} <> p.${number}`;
-  const own = columns
+  return valueColumns(db, table, key)
     .filter((column) => !references.includes(column))
     .map(quoteName)
     .map(
       (name) =>
-        `iif(p.${name} is null or exists (${near} and o.${name} is p.${name}), 0, iif(m.${name} is p.${name}, 1, -1))`,
+        `iif(p.${name} is null or exists (${neighbours(table, key)} and o.${name} is p.${name}), 0, iif(m.${name} is p.${name}, 1, -1))`,
     );
-  const kept = ["0", ...columns.map((column) => `(${same(column)})`)].join(" + ");
-  const isChanged = `2 * (${kept}) >= ${columns.length} and exists (${near}) and ${["0", ...own].join(" + ")} > 0`;
-  return `((${identical(db, table, key)}) or (${isChanged}))`;
 }
 
-const hasTwin = (db: DatabaseSync, table: string, key: string, offset: bigint): string => {
-  const present = `select 1 from main.${quoteName(table)} m where m.${quoteName(key)} = p.${quoteName(key)}`;
-  return `exists (${present} + ${offset} and ${alike(db, table, key)}) and not exists (${present} and ${identical(db, table, key)})`;
-};
+function neighbours(table: string, key: string): string {
+  const number = quoteName(key);
+  return `select 1 from past.${quoteName(table)} o where o.${number} between p.${number} - ${NEIGHBOURS} and p.${number} + ${NEIGHBOURS} and o.${number} <> p.${number}`;
+}
+
+/**
+ * Whether an earlier `undo` has put the row back with this offset. The program may have worked on it since then, so one value
+ * that tells it from its neighbours is enough. The program counts on from the highest twin, so all numbers below are twins.
+ */
+function hasTwin(db: DatabaseSync, table: string, key: string, offset: bigint): string {
+  const number = quoteName(key);
+  const present = `select 1 from main.${quoteName(table)} m where m.${number} = p.${number}`;
+  const isMoved = `exists (${present} + ${offset}) and not exists (${present} and ${identical(db, table, key)})`;
+  const isKnown = [alike(db, table, key), ...marks(db, table, key).map((mark) => `${mark} > 0`)].join(" or ");
+  const known = `from past.${quoteName(table)} p where ${isMoved} and exists (${present} + ${offset} and (${isKnown}))`;
+  return `${isMoved} and p.${number} <= ${textOf(db, `select max(p.${number}) ${known}`)}`;
+}
 
 /** `used`: offsets that an earlier `undo` may have used. It leaves a gap below them, which a program does not. */
 function offsetsOf(
