@@ -36,7 +36,7 @@ import { lastSeen } from "./admin/last-seen.ts";
 import type { ProbeOptions } from "./admin/health-endpoints.ts";
 import { proxyMetrics, type ProxyMetrics } from "./admin/proxy-metrics.ts";
 import { proxyStatus, type ProxyStatus } from "./status/proxy-status.ts";
-import { REPLACED_LEAVE_MS, type Traffic, type TrafficSettings } from "./relay/traffic.ts";
+import { stopTimes, type Traffic, type TrafficSettings } from "./relay/traffic.ts";
 import { NodeListeners } from "./node-listeners.ts";
 import type { ProxyOptions } from "./proxy-options.ts";
 import type { RunningProxy } from "./running-proxy.ts";
@@ -303,7 +303,7 @@ class ProxyNode {
   async #stop(): Promise<void> {
     await this.#keeper?.leave();
     // Heartbeats continue until the last request has ended, because it may need a new primary.
-    await this.#traffic.stop(this.#config.takeover.finishMs, this.#transport.isOpen ? undefined : REPLACED_LEAVE_MS);
+    await this.#traffic.stop(...stopTimes(this.#config, !this.#transport.isOpen));
     this.#stopping.abort(new Error("the proxy stops"));
     this.#wake.stop();
     this.#selfMonitor.stop();

@@ -4,7 +4,7 @@
  * is.
  */
 import type { Registry } from "prom-client";
-import type { PoolConfig } from "../../shared/config/settings/config.ts";
+import type { Config, PoolConfig } from "../../shared/config/settings/config.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import type { ExportedPool } from "../../shared/formats/revisions/pool-decisions.ts";
 import type { PoolRoute } from "../core/proxy-event.ts";
@@ -16,7 +16,15 @@ import type { Address } from "../../shared/net/address.ts";
  * `leaveMs` if another process has the port by then: slow clients may end their TLS handshakes here, and send a last
  * request.
  */
-export const REPLACED_LEAVE_MS = 5000;
+const REPLACED_LEAVE_MS = 5000;
+/** Nobody waits for the end of a process that another one has replaced, so long downloads and uploads may finish. */
+const REPLACED_GRACE_MS = 3_600_000;
+
+/** Returns the arguments of `Traffic.stop`. The next process waits for the floating addresses of this one. */
+export function stopTimes({ takeover, addresses }: Config, isReplaced: boolean): [graceMs: number, leaveMs?: number] {
+  if (!isReplaced) return [takeover.finishMs];
+  return [addresses.length > 0 ? takeover.finishMs : REPLACED_GRACE_MS, REPLACED_LEAVE_MS];
+}
 
 /** The settings that may change while it runs. */
 export interface TrafficSettings {

@@ -1,7 +1,8 @@
 /** A new process takes the place of a proxy while clients that never retry use it. */
+import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { Agent } from "node:http";
-import { createServer, type AddressInfo } from "node:net";
+import { Agent, request, type IncomingMessage } from "node:http";
+import { connect, createServer, type AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { assert } from "../../shared/errors.ts";
 import { sleep } from "../../shared/clock.ts";
@@ -117,6 +118,30 @@ it("lets no client fail while it gets more and fewer workers", async () => {
   const failures = await clients.end();
   await stopLast(nodes);
   expect({ failures, serving }).toEqual({ failures: [], serving: [3, 3, 2, 4, 1, 2] });
+});
+
+it("lets an upload end at the old process, however little time a stop gives it", async () => {
+  const nodes = await Nodes.make({ hosts: 1, extra: "takeover: { finish: 0 }" });
+  onTestFinished(() => nodes.end());
+  nodes.startAll();
+  await nodes.served();
+  const headers = { "content-type": "application/json", "content-length": "2", expect: "100-continue" };
+  const upload = request({ ...addressOf(nodes), method: "PUT", path: "/spaces/slow", headers, agent: false });
+  const answered = once(upload, "response");
+  await once(upload, "continue");
+  upload.write("{");
+  // The old process closes it when its idle connections have had their time.
+  const idle = connect(addressOf(nodes)).resume();
+  idle.write("GET /spaces HTTP/1.1\r\nHost: a\r\n\r\n");
+  await once(idle, "data");
+  signalLast(nodes, "SIGUSR2");
+  await once(idle, "close");
+  upload.end("}");
+  const [response] = (await answered) as [IncomingMessage];
+  response.resume();
+  await until(() => stops(nodes) === 1);
+  await stopLast(nodes);
+  expect(response.statusCode).toBe(201);
 });
 
 it("goes on as before if the new process cannot serve, says why, and moves to another port when it can", async () => {

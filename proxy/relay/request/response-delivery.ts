@@ -82,8 +82,11 @@ export class ResponseDelivery {
   }
 
   #responseHead(framing: Framing): ClientResponseHead {
-    const { relay, parkedMs } = this.#options;
-    return beginResponse(this.head, framing, { relay, parkedMs });
+    const { client, relay, parkedMs } = this.#options;
+    const head = beginResponse(this.head, framing, { relay, parkedMs });
+    // Only a response in chunks has trailers, so the others are spared the search.
+    if (this.head.framing.type !== "chunked" || (client.head.takesTrailers && framing.type === "chunked")) return head;
+    return { ...head, lines: head.lines.replaceAll(/(?<=^|\n)trailer:[^\r]*\r\n/gi, "") };
   }
 }
 

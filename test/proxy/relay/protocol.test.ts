@@ -174,6 +174,7 @@ describe("an answer", () => {
     expect(seen).not.toMatch(/evil/);
     const without = await sendRaw(plane.address, CLOSING, NEVER);
     expect(without).toMatch(/content-length: 4[^]*\r\n\r\nbody$/i);
+    expect(without).not.toMatch(/trailer/i);
   });
 
   it("without a length, which the host ends by closing, has an end for the client, too", async () => {
