@@ -216,6 +216,7 @@ export class ProgramRunner implements PrimaryTask {
     while (!signal.aborted) {
       this.#isDisturbed = false;
       const end = await this.#live(signal).then(endByItself, (error) => endByError(error, this.#options.data));
+      while (!signal.aborted && (await this.#isReplacedHere())) await sleep(this.#options.clock, FOLLOW_MS);
       if (this.#allFailures.hasRunLong) this.#failures = 0;
       // It may have worked meanwhile.
       hasFailedBefore &&= this.#allFailures.report !== null;
@@ -225,6 +226,13 @@ export class ProgramRunner implements PrimaryTask {
       if (end.reason !== null && !signal.aborted) void this.#fail(end, hasFailedBefore);
       await sleep(this.#options.clock, restMs, signal).catch(() => undefined);
     }
+  }
+
+  /** A host of this machine that takes over ends the program. This one must not end the new program in turn. */
+  async #isReplacedHere(): Promise<boolean> {
+    const { access, isAlone } = this.#options;
+    const isDeposed = (error: unknown): boolean => isHotspareError(error) && error.code === "HS_NOT_PRIMARY";
+    return !(await isAlone()) && (await access.read({ type: "linearizable" }, () => false).catch(isDeposed));
   }
 
   /** Offers the pool to other hosts. Requests fail only if none is there, and the program has failed again and again. */

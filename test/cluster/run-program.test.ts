@@ -62,6 +62,17 @@ test("no request fails while its primary is killed, and each takes effect once",
   });
 });
 
+test("a primary that wakes up after a drill leaves the server of the next one alone", async () => {
+  const woken = await nodes.served();
+  await until(async () => (await nodes.output("drill", "--dry-run", "--json")).includes('"effects"'), {
+    everyMs: 1000,
+  });
+  expect(await nodes.command("drill", "--unplanned", "--yes")).toContain("Drill 1 (unplanned) passed");
+  const next = await nodes.served();
+  expect([next === woken, nodes.log(next).includes("the program ended")]).toEqual([false, false]);
+  expect(await nodes.command("status")).not.toContain("its program failed");
+});
+
 test("a table that somebody deletes by mistake comes back, and later rows stay", async () => {
   for (const text of ["first", "second"]) expect((await post(text)).status).toBeLessThan(300);
   const before = new Date().toISOString();
