@@ -47,6 +47,9 @@ export const drill: CommandOperation<DrillOptions> = {
   asksFirst: true,
   plan: async (order) => {
     const { kind, host, pools, pauseMs } = await requireSafe(order);
+    const { drills } = await order.client.sendToAny("drills", {}, order.snapshot);
+    const running = drills.find((one) => mayRun(one, order.context.clock.wallMs()));
+    if (running !== undefined) throw new HotspareError("HS_DRILL_UNSAFE", { reason: runningText(running) });
     const moves = pools.map(({ pool, successor }) => `${successor} takes pool ${pool} over`).join(", ");
     const how =
       kind === "planned"
@@ -130,14 +133,17 @@ async function begin(order: Order, wanted: Pick<DrillBegin, "kind" | "due">): Pr
   const { drills } = await client.sendToAny("drills", { begin: note }, snapshot);
   const own = drills.find((one) => one.id === id);
   if (own === undefined) return null;
-  const mayRun = (one: Drill): boolean => one.end === null && Math.abs(atMs - one.atMs) < RUNS_MS;
-  return { own, running: drills.find((one) => one.number < own.number && mayRun(one)) };
+  return { own, running: drills.find((one) => one.number < own.number && mayRun(one, atMs)) };
 }
+
+const mayRun = ({ end, atMs }: Drill, nowMs: number): boolean => end === null && Math.abs(nowMs - atMs) < RUNS_MS;
+
+const runningText = ({ number, by }: Drill): string =>
+  `drill ${number} by ${by} has not ended. Others wait for it until ${spanText(RUNS_MS)} after it began`;
 
 async function finish(order: Order, { own, running }: Begun, chosen: DrillChoice): Promise<EndedDrill> {
   const { client, context } = order;
-  const choice =
-    running === undefined ? chosen : { obstacle: `drill ${running.number} by ${running.by} has not ended` };
+  const choice = running === undefined ? chosen : { obstacle: runningText(running) };
   const found: DrillEnd =
     "obstacle" in choice
       ? { outcome: "left-out", text: choice.obstacle, pauseMs: null, requests: null }

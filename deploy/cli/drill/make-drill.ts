@@ -23,6 +23,8 @@ type Move = { readonly to: NodeId; readonly pauseMs: number } | { readonly failu
 
 const POLL_MS = 50;
 const MESSAGE_MS = 5000;
+/** Requests that waited in the pause get their answers after it, and belong to the drill. */
+const PARKED_MS = 1000;
 /** A deposed host may have to restore a checkpoint. */
 const RETURN_MS = 120_000;
 
@@ -34,6 +36,7 @@ export async function makeDrill(drill: SafeDrill, options: DrillOptions): Promis
   const moves = await move(drill, options).catch((error: unknown): readonly Move[] => [{ failure: reasonOf(error) }]);
   onStep(`waiting until ${drill.host.id} is ready again`);
   const absence = await awaitReturn(drill, client).catch(reasonOf);
+  await sleep(client.clock, PARKED_MS);
   const requests = countedSince(before, await client.requestCounts());
   const moved = moves.filter((one) => "to" in one);
   const failures = [
@@ -42,7 +45,9 @@ export async function makeDrill(drill: SafeDrill, options: DrillOptions): Promis
     ...(absence === null ? [] : [`${drill.host.id} is not ready again: ${absence}`]),
   ];
   const pauseMs = moved.length === 0 ? null : Math.round(Math.max(...moved.map((one) => one.pauseMs)));
-  const text = [...failures, ...(moved.length === 0 ? [] : [movesText(drill, moved)])].join("; ");
+  const uncounted =
+    requests === null ? ["requests were not counted, because a proxy did not answer or started anew"] : [];
+  const text = [...failures, ...(moved.length === 0 ? [] : [movesText(drill, moved)]), ...uncounted].join("; ");
   return { outcome: failures.length === 0 ? "passed" : "failed", text, pauseMs, requests };
 }
 
