@@ -126,7 +126,12 @@ export async function runProxy(
     ...(identity instanceof IssuedIdentity && {
       certificateParts: { secret, identity, readCa: (file) => readFile(file, "utf8"), order: orderCertificate },
     }),
-    people: { isOriginal, send: noticeSender(systemClock), callHeartbeat: heartbeatCaller(systemClock) },
+    people: {
+      isOriginal,
+      send: noticeSender(systemClock),
+      callHeartbeat: heartbeatCaller(systemClock),
+      startCommand: actions.startCommand,
+    },
     registers: [ownMetrics(systemClock), tlsMetrics(networks.identities)],
     connect: (parts) =>
       new MessageClient({

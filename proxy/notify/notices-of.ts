@@ -1,6 +1,6 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
-import { findings } from "../status/findings/findings.ts";
+import { findings, UNDER_SYSTEMD } from "../status/findings/findings.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
@@ -17,9 +17,14 @@ const WARN_MS = 300_000;
 const MAX_ABOUT = 300;
 
 /** Returns what needs a person on the page, and whether a host is taking over, which often ends it. */
-export function noticesOf(status: ProxyStatus): { readonly found: readonly Notice[]; readonly isMoving: boolean } {
+export function noticesOf(
+  status: ProxyStatus,
+  startCommand = UNDER_SYSTEMD.startCommand,
+): { readonly found: readonly Notice[]; readonly isMoving: boolean } {
   // People cannot learn from a message that no message reaches them.
-  const all = findings({ ...status, untold: [] }).filter(({ tone }) => tone !== "ok");
+  const all = findings({ ...status, untold: [] }, { ...UNDER_SYSTEMD, startCommand }).filter(
+    ({ tone }) => tone !== "ok",
+  );
   const found = all
     .filter(({ tone }) => tone !== "moving")
     .map(({ tone, headline, detail, steps }, rank): Notice => {
@@ -42,7 +47,7 @@ export function takeoverNotice(event: Served, before: string | undefined): Notic
   return {
     about: `takeover of ${pool} in epoch ${epoch}`,
     headline: `${host} has taken ${pool} over${before === undefined ? "" : ` from ${before}`}.`,
-    detail: `Of the host that served it: ${causeText(phases.cause)}. Requests waited for ${spanText(phases.totalMs)}. No acknowledged write is lost, and there is nothing for you to do now.`,
+    detail: `The reason: ${causeText(phases.cause, before ?? "the host that served it")}. The takeover took ${spanText(phases.totalMs)}. No acknowledged write is lost, and there is nothing for you to do now.`,
     steps: [],
     isBad: false,
     lastsMs: 0,

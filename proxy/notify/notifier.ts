@@ -28,6 +28,7 @@ import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import type { CallHeartbeat } from "./call-heartbeat.ts";
 import { noticeText } from "./notice-text.ts";
+import type { Around } from "../status/findings/findings.ts";
 import { drillNotice, noticesOf, takeoverNotice } from "./notices-of.ts";
 import { nameOf, placeOf, type SendNotice } from "./send-notice.ts";
 
@@ -37,6 +38,8 @@ export interface NotifierNetwork {
   readonly isOriginal: boolean;
   readonly send: SendNotice;
   readonly callHeartbeat: CallHeartbeat;
+  /** The same as on the page. */
+  readonly startCommand?: Around["startCommand"];
 }
 
 export interface NotifierOptions extends NotifierNetwork {
@@ -143,7 +146,9 @@ export class Notifier {
     const now = status();
     this.#isOriginal ||= now.hosts.some(({ version }) => version !== null);
     if (!this.#isOriginal) return;
-    const { found, isMoving } = this.#isPlanned(now) ? { found: null, isMoving: false } : noticesOf(now);
+    const { found, isMoving } = this.#isPlanned(now)
+      ? { found: null, isMoving: false }
+      : noticesOf(now, this.#options.startCommand);
     const places = this.#places();
     const step = look(
       this.#board,
