@@ -40,7 +40,7 @@ export function logEvent(log: Logger, event: ChangeEvent): void {
   const { tone, text } = eventText(event);
   const { type, ...fields } = event;
   const verdict = event.type === "verdict" && { reason: undefined, ...event.verdict, verdict: event.verdict.type };
-  log[tone === "ok" ? "info" : "warn"]({ ...fields, ...verdict, type: undefined, event: type }, text);
+  log[tone === "ok" ? "info" : "warn"]({ event: type, ...fields, ...verdict, type: undefined }, text);
 }
 
 /** Logs that a node has no common protocol version with this proxy, or (`null`) has one again. */
