@@ -75,6 +75,8 @@ function checked(facts: DoctorFacts, all: readonly ((facts: DoctorFacts) => read
 /** Returns the vault with which all hosts run if this configuration names another one, as while it is moved; otherwise `null`. */
 function otherVault(facts: DoctorFacts): VaultId | null {
   const [used, ...others] = new Set(respondingHosts(facts).map(({ report }) => report.vaultId));
+  // A move never puts another vault's name on the folder of this one.
+  if (!facts.vault.seen && facts.vault.code === "HS_VAULT_FOREIGN") return null;
   const { id } = facts.config.vault;
   const isServed = facts.status.pools.some(({ state }) => state === "serving");
   return used === undefined || used === null || others.length > 0 || id === null || used === id || !isServed
