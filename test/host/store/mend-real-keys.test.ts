@@ -130,6 +130,21 @@ describe("a standby follows a table whose real key holds a whole number when", (
   });
 });
 
+const EQUAL = [
+  "a replaced row has other values than an equal one",
+  "update price set n = 9 where amount = 2",
+  "replace into price (amount, n) values (2, 20)",
+];
+
+/** From version 3.54 on SQLite sees that such a write changes nothing, as with any other key. A copy gets nothing then. */
+function publishesEqualRow(): boolean {
+  using database = new DatabaseSync(":memory:");
+  database.exec("create table price (amount real primary key, n); insert into price values (2, 20)");
+  using session = database.createSession();
+  database.exec("replace into price values (2, 20)");
+  return session.changeset().length > 0;
+}
+
 describe("a copy with real keys still notices that it has diverged when", () => {
   it.each([
     [
@@ -143,11 +158,7 @@ describe("a copy with real keys still notices that it has diverged when", () => 
       "update price set n = 9 where amount = 2",
       "replace into price (amount, n) values (2, 21)",
     ],
-    [
-      "a replaced row has other values than an equal one",
-      "update price set n = 9 where amount = 2",
-      "replace into price (amount, n) values (2, 20)",
-    ],
+    ...(publishesEqualRow() ? [EQUAL] : []),
     ["a row is missing", "delete from price where amount = 2", "update price set n = 21 where amount = 2"],
   ])("%s", (_, spoil, write) => {
     using replicas = replicasWithRows();
