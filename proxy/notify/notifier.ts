@@ -19,6 +19,7 @@ import {
   hasFailed,
   look,
   newNoticeBoard,
+  REMEMBER_MS,
   reportOf,
   wasTold,
   type NoticeBoard,
@@ -178,7 +179,10 @@ export class Notifier {
     if (way === undefined) return;
     const { config, self, log, send, signal } = this.#options;
     const { to, entries } = message;
-    const id = `msg_${sha256(JSON.stringify([to, ...entries.map(({ about, count }) => [about, count])])).slice(0, 32)}`;
+    // Counts begin anew when a matter is forgotten, and receivers drop an alarm whose id they know.
+    const period = Math.floor(this.#options.clock.wallMs() / REMEMBER_MS);
+    const parts = entries.map(({ about, count, notice }) => [about, count, notice?.lastsMs === 0 ? null : period]);
+    const id = `msg_${sha256(JSON.stringify([to, ...parts])).slice(0, 32)}`;
     const text = noticeText(entries, { id, cluster: config().cluster, self });
     const reason = await send(way, text, signal).catch(reasonOf);
     if (reason === null) {

@@ -74,7 +74,7 @@ export interface NoticeMessage {
 }
 
 /** How long a proxy remembers what is over, so that one that was slow does not tell it again. */
-const REMEMBER_MS = 600_000;
+export const REMEMBER_MS = 600_000;
 const MAX_TOLD = 256;
 const RETRY_MS = 10_000;
 const MAX_RETRY_MS = 300_000;

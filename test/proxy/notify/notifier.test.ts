@@ -15,7 +15,8 @@ import { statusOf } from "../admin/status-of.ts";
 import { SELF } from "../core/world.ts";
 import { WebHook } from "./web-hook.ts";
 
-const clock = fasterClock(50);
+const fast = fasterClock(50);
+const clock = { ...fast, wallMs: () => fast.monotonicMs() };
 const WELL = statusOf(followed());
 const [POOL] = WELL.pools;
 if (POOL === undefined) throw new Error("there is no pool");
@@ -99,4 +100,15 @@ test("a proxy that cannot tell people says so in its status, and lets the outsid
   people.status = 200;
   await until(() => service.arrived.length > calls);
   expect(notifier.problems()).toEqual([]);
+});
+
+test("the same trouble on another day has another id, so that no receiver drops it as a repetition", async () => {
+  start();
+  for (const [count, state] of [DOWN, WELL, DOWN].entries()) {
+    if (count === 2) await later(610);
+    status = state;
+    await until(() => people.arrived.length > count);
+  }
+  expect(subjects()[2]).toBe(subjects()[0]);
+  expect(new Set(people.arrived.map(({ body }) => (JSON.parse(body) as { id: string }).id)).size).toBe(3);
 });
