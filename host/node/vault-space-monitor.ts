@@ -55,7 +55,8 @@ export class VaultSpaceMonitor {
     const isLow = freeBytes < MIN_FREE.freeBytes || freeInodes < MIN_FREE.freeInodes;
     if (isLow === this.#isLow) return;
     this.#isLow = isLow;
-    const reason = `${freeBytes} bytes and ${freeInodes} files are free, and ${MIN_FREE.freeBytes} and ${MIN_FREE.freeInodes} stay reserved`;
+    // The reason stands until there is room, so it names no present amount.
+    const reason = `fewer than ${MIN_FREE.freeBytes / 2 ** 20} MiB or ${MIN_FREE.freeInodes} files are free, and these stay reserved`;
     this.#options.refuseWrites(isLow ? new HotspareError("HS_VAULT_FULL", { reason }) : null);
     if (isLow) this.#options.log.error({ freeBytes, freeInodes }, "the vault is nearly full: writes are refused");
     else this.#options.log.info({ freeBytes, freeInodes }, "the vault has room again");

@@ -10,7 +10,7 @@ import { certificateFindings } from "./certificate-findings.ts";
 import { bad, namesOf, sentence, step, warn, withEvents, type Finding, type Step } from "./finding.ts";
 import { jobFindings } from "./job-findings.ts";
 import { lostFindings, memberFindings } from "./lost-findings.ts";
-import { nodeFindings } from "./node-findings.ts";
+import { makeRoom, nodeFindings } from "./node-findings.ts";
 import { commonFindings } from "./common-findings.ts";
 
 type Pool = ProxyStatus["pools"][number];
@@ -161,8 +161,15 @@ function vaultAway({ pools, members }: ProxyStatus): readonly Finding[] {
           "It must be mounted on the hosts, have free space, and let them write. They go on by themselves then.",
           "hotspare doctor",
         );
-  return [bad("The vault cannot be written.", `${effect} ${firstSentence(away.trouble)}`, look)];
+  const room = members.length === 0 && away.trouble?.includes("The vault is full") === true ? [ROOM_IN_SHARE] : [];
+  return [bad("The vault cannot be written.", `${effect} ${firstSentence(away.trouble)}`, ...room, look)];
 }
+
+const ROOM_IN_SHARE = step(
+  "Make room on the disk of the shared folder.",
+  "Delete nothing in that folder itself: it has all your data. On the machine of a host, this names the folder:",
+  "hotspare doctor",
+);
 
 function refusingWrites({ pools }: ProxyStatus): readonly Finding[] {
   const refusing = pools.filter(({ state }) => state === "read-only");
@@ -209,7 +216,7 @@ function unserved({ pools, hosts, maintenance: present }: ProxyStatus, around: A
       `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
       ...(isVaultOld ? [NEWEST_VAULT] : []),
       ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
-      ...silent.map((host) => startHost(host, around)),
+      ...silent.flatMap((host) => [...makeRoom(host.id, host.alarms), startHost(host, around)]),
       ...away.map(bringBack),
       step("See why no host takes over.", "It names what each one lacks.", "hotspare doctor"),
     ),
@@ -242,7 +249,7 @@ function withoutSuccessor({ pools, hosts }: ProxyStatus, around: Around): readon
     warn(
       `${namesOf(lone)} ${lone.length === 1 ? "is" : "are"} served, but no other host could take over.`,
       "If the primary failed now, requests would wait until a host is back.",
-      ...hosts.filter(isSilent).map((host) => startHost(host, around)),
+      ...hosts.filter(isSilent).flatMap((host) => [...makeRoom(host.id, host.alarms), startHost(host, around)]),
       ...hosts.filter(isOffline).map(bringBack),
       step("See what the other hosts lack.", "", `hotspare simulate --kill ${lone[0]?.primary ?? ""}`),
     ),
@@ -258,7 +265,7 @@ function silentHosts({ hosts, pools }: ProxyStatus, around: Around): readonly Fi
     warn(
       `${namesOf(silent)} ${silent.length === 1 ? "does" : "do"} not answer${served ? "; everything is served" : ""}.`,
       "The cluster has one host less for the next failure.",
-      ...silent.map((host) => startHost(host, around)),
+      ...silent.flatMap((host) => [...makeRoom(host.id, host.alarms), startHost(host, around)]),
     ),
   ];
 }

@@ -1,6 +1,6 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
 import type { ProxyStatus } from "../proxy-status.ts";
-import { namesOf, step, warn, type Finding } from "./finding.ts";
+import { namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 
@@ -16,8 +16,25 @@ export function nodeFindings(status: ProxyStatus): readonly Finding[] {
   // What several nodes report alike has one cause, such as an error in the application.
   const look = step("See what is wrong, and how to solve it.", "", "hotspare doctor");
   return [...Map.groupBy(troubled, ({ detail }) => detail)].map(([detail, nodes]) =>
-    warn(`${namesOf(nodes)} ${nodes.length === 1 ? "needs" : "need"} a look.`, detail, look),
+    FULL_DISK.test(detail)
+      ? warn(
+          `The disk of ${namesOf(nodes)} is full.`,
+          detail,
+          ...nodes.flatMap(({ id }) => makeRoom(id, [detail])),
+          look,
+        )
+      : warn(`${namesOf(nodes)} ${nodes.length === 1 ? "needs" : "need"} a look.`, detail, look),
   );
+}
+
+const FULL_DISK = /HS_DATA_UNSUITABLE: (the disk of .+? is full)/;
+
+/** @param alarms of the host, which stay the last ones that it has sent if its process has ended. */
+export function makeRoom(id: string, alarms: readonly string[]): readonly Step[] {
+  const full = FULL_DISK.exec(alarms.join("\n"))?.[1];
+  return full === undefined
+    ? []
+    : [step(`Make room on ${id}.`, `It has said that ${full}. Delete other files than those of Hotspare.`, "df -h")];
 }
 
 /** Returns whether another finding names the cause of an alarm, and what to do about it. */

@@ -1,6 +1,7 @@
 /** The sentence at the top of the page, for each kind of trouble, from the core's own state. */
 import { describe, expect, test } from "vitest";
 import { findings, UNDER_SYSTEMD } from "../../../proxy/status/findings/findings.ts";
+import { HotspareError } from "../../../shared/errors.ts";
 import { A, B, C, fence, primary, report, RULES, type World } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";
@@ -36,6 +37,24 @@ describe("the status page begins with", () => {
     expect(detail({})).toContain("within about a second");
     expect(detail({ entriesMs: 24_000 })).toContain("after about 24 s for new schema entries");
     expect(detail({ lagMs: 60_000 })).toContain("after catching up with the journal");
+  });
+
+  test.each([
+    ["up", "The disk of host-c is full."],
+    ["down", "host-c does not answer; everything is served."],
+  ] as const)("room on the full disk of a host that is %s", (health, headline) => {
+    const status = statusOf(followed());
+    const alarms = ["main: HS_DATA_UNSUITABLE: the disk of /data/pools/main/1 is full. Make room there"];
+    const hosts = status.hosts.map((host) => (host.id === C ? { ...host, health, alarms } : host));
+    const [finding] = findings({ ...status, hosts });
+    expect([finding?.headline, finding?.steps[0]?.order]).toEqual([headline, "Make room on host-c."]);
+  });
+
+  test("room for a full vault, and a warning not to take it from the vault", () => {
+    const status = statusOf(followed());
+    const trouble = new HotspareError("HS_VAULT_FULL", { reason: "ENOSPC" }).message;
+    const pools = status.pools.map((pool) => ({ ...pool, state: "vault-unavailable" as const, trouble }));
+    expect(findings({ ...status, pools })[0]?.steps[0]?.because).toContain("Delete nothing in that folder");
   });
 
   test("the data of a renamed pool, and not the takeover of the empty one", () => {
