@@ -29,6 +29,7 @@ const WALL_CLOCK: Readonly<Record<string, string>> = {
   "shared/tls/tls-watch.ts": "whether a certificate has expired, shown to people",
   "shared/clocks/peer-clocks.ts": "comparing clocks is its purpose",
   "proxy/nodes/heartbeats.ts": "a time stamp for comparing clocks",
+  "proxy/notify/notifier.ts": "tells the ids of two alarms apart; a wrong one only repeats a message",
   "host/control/control-listener.ts": "a time stamp for comparing clocks",
   "shared/vault/write-probe.ts": "shown to people",
   "host/node/status-file-writer.ts": "shown to people",
