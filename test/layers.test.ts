@@ -12,6 +12,7 @@ const LAYERS: readonly string[] = [
   "deploy/cli/config",
   "deploy/cli/diagnose",
   "deploy/cli/diagnose/findings",
+  "deploy/cli/import-export/undo",
   "deploy/cli/import-export",
   "deploy/cli/backup",
   "deploy/cli/run",
