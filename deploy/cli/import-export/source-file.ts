@@ -47,9 +47,12 @@ export class SourceFile {
     this.pool = pool;
     const isLogged = this.#requireDatabase();
     this.#requireFinished();
-    this.caution = isLogged ? `The file is in WAL mode. If it lacks its newest rows, ${this.#leftBehind()}` : null;
     this.#stamp = stampOf(file);
     this.database = this.#open(isLogged);
+    // The state of a host is always in WAL mode, and a rescue reads it where it lies.
+    const names = this.database.prepare("select name from sqlite_schema where type = 'table'").all();
+    const mayBeCopy = isLogged && !names.some(({ name }) => isSystemName(String(name)));
+    this.caution = mayBeCopy ? `The file is in WAL mode. If it lacks its newest rows, ${this.#leftBehind()}` : null;
   }
 
   /**
