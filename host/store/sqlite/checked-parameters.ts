@@ -10,6 +10,8 @@ import { placesIn } from "./sql-tokens.ts";
 /** What to do instead, by the name of the class. */
 const ADVICE: Readonly<Record<string, string>> = {
   Date: "Pass date.toISOString() or date.getTime()",
+  Object: "Pass JSON.stringify(value); named values are for places such as :name, in the first place",
+  Array: "Pass JSON.stringify(value), or each of its values by itself with ...values",
   Promise: "Is an `await` missing?",
   undefined: "Pass null, or check that the property exists under this name",
 };
@@ -60,15 +62,17 @@ const isBytes = (value: unknown): value is ArrayBufferLike | ArrayBufferView =>
   ArrayBuffer.isView(value) || isAnyArrayBuffer(value);
 
 /**
- * Also true of an object from another context (`node:vm`), and of a row that a statement returned. An empty object is
- * meant as a value if the statement has a place for it beside the `others`.
+ * Also true of an object from another context (`node:vm`), and of a row that a statement returned. An object that can
+ * name no place is meant as a value if the statement has a place for it beside the `others`.
  */
 function isNamedList(value: object, sql: string, others: number): value is Readonly<Record<string, Parameter>> {
   if (typeof value === "function" || Array.isArray(value)) return false;
   const prototype = Object.getPrototypeOf(value) as object | null;
   const isPlain =
     prototype === null || (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, "hasOwnProperty"));
-  return isPlain && (Object.keys(value).length > 0 || placesIn(sql).values <= others);
+  if (!isPlain || !sql.includes("?")) return isPlain;
+  const { values, names } = placesIn(sql);
+  return values <= others || Object.keys(value).some((key) => names.length > 0 || /^\??\d+$/.test(key));
 }
 
 function boundList(list: Readonly<Record<string, Parameter>>): Parameter {

@@ -146,7 +146,8 @@ describe("a statement", () => {
       [new Date(0), "of the type Date. Pass date.toISOString() or date.getTime()"],
       [undefined, "undefined. Pass null, or check that the property exists under this name"],
       [Promise.resolve(7), "of the type Promise. Is an `await` missing?"],
-      [[7], "of the type Array. Pass null, a number"],
+      [[7], "of the type Array. Pass JSON.stringify(value), or each of its values"],
+      [new Map(), "of the type Map. Pass null, a number"],
     ];
     for (const [value, what] of advice) {
       expect(use(7, value).message).toContain(`Value 2 of an SQL statement is ${what}`);
@@ -155,6 +156,14 @@ describe("a statement", () => {
       expect(named(value)).toMatchObject({ name: "TypeError", code: "ERR_INVALID_ARG_TYPE" });
     }
     expect(valueOf(replicas.write((db) => db.prepare("select ? as v").get(true as never)))).toEqual({ v: 1 });
+  });
+
+  it("advises JSON for an object that is the only value of a statement without names", () => {
+    const only = (sql: string, value: object): ReturnType<typeof replicas.write> =>
+      replicas.write((db) => db.prepare(sql).get(value as never));
+    const { message } = errorOf(only("select json_extract(?, '$.k') as v", { k: 1 }));
+    expect(message).toContain("Value 1 of an SQL statement is an object. Pass JSON.stringify(value)");
+    expect(valueOf(only("select ?1 as v", { "?1": 7 }))).toEqual({ v: 7 });
   });
 
   it("accepts named values and bytes of every kind, and stores -0 equally on each host", () => {
