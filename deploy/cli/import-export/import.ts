@@ -155,7 +155,7 @@ const appName = (app: string): string => (/^\.{0,2}\//.test(app) ? resolve(app) 
 // --- Output
 
 /** Needs no configuration: there may be no cluster yet. */
-function printSchema(file: string, { json, pool, without }: ImportOptions, { print }: CommandContext): void {
+function printSchema(file: string, { json, pool, without }: ImportOptions, { print, warn }: CommandContext): void {
   const source = new SourceFile(file, parsePoolId(pool ?? "main"));
   let [problems, schema]: [readonly SchemaProblem[], readonly SuggestedEntry[]] = [[], []];
   try {
@@ -164,6 +164,7 @@ function printSchema(file: string, { json, pool, without }: ImportOptions, { pri
     source.close();
   }
   if (json) return print(JSON.stringify({ problems, schema }));
+  if (source.caution !== null) warn(source.caution);
   const entries = schema.map(({ id, sql }) => `  { id: ${JSON.stringify(id)}, sql: ${JSON.stringify(sql)} },`);
   const lines = problems.flatMap(problemLines).map((line) => `// ${line.replaceAll("\n", " ")}`);
   print([...lines, "export const schema = [", ...entries, "];"].join("\n"));

@@ -580,6 +580,12 @@ describe("hotspare import --schema", () => {
     },
   );
 
+  it("warns with --schema, too, that a copy in WAL mode may lack its newest rows", async () => {
+    makeFile(source, "pragma journal_mode = wal; create table customer (id integer primary key, name text)");
+    const { code, err } = await pool.run("import", source, "--schema");
+    expect([code, err]).toEqual([0, expect.stringContaining("was source.db-wal left behind?")]);
+  });
+
   it("says of each table what must change, and prints a schema that the store accepts", async () => {
     makeFile(
       source,
