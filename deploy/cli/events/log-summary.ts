@@ -19,6 +19,8 @@ export interface LogSummary {
   readonly serves?: string;
   /** The pool that the reporting host has begun to follow. */
   readonly follows?: string;
+  /** The host that a proxy has found down, or has heard again. */
+  readonly verdict?: string;
   /** The epoch of a pool in the line. A repeated or older epoch is not shown. */
   readonly epoch?: { readonly of: string; readonly number: number };
   /** Only one node reports it, so the same text again is another event. */
@@ -63,6 +65,7 @@ export function summarizeEvent(event: Fields): LogSummary | null | undefined {
       kind: tone === "bad" || tone === "warn" ? "trouble" : "news",
       text: safeText(sentence),
       ...(type === "served" && { epoch: { of: `served ${text(pool)}`, number: Number(epoch) } }),
+      ...(type === "verdict" && { verdict: text(host) }),
       ...(type === "vault" && { lasting: { of: `vault ${text(host)}`, over: writes === true } }),
     };
   } catch {

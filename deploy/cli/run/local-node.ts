@@ -42,6 +42,8 @@ export interface NodeEnd {
 const BACKOFF: BackoffOptions = { firstMs: 1000, maxMs: 30_000, healthyMs: 30_000, afterHealthyMs: 1000 };
 /** Exit codes for usage and configuration errors, by sysexits. */
 const HOPELESS = new Set([64, 78]);
+/** Within this time a process with new code has started, and proxies have heard it. */
+const RENEWAL_MS = 10_000;
 const MAX_LOG_BYTES = 16 * 1024 * 1024;
 
 export class LocalNode {
@@ -58,6 +60,7 @@ export class LocalNode {
   #stopping = false;
   /** The process ends so that another one with new code can start, after this time; `null`: it does not. */
   #renewedAfterMs: number | null = null;
+  #renewedUntilMs = Number.NEGATIVE_INFINITY;
 
   /** @throws a system error if its log cannot be written. */
   constructor(options: LocalNodeOptions) {
@@ -77,6 +80,11 @@ export class LocalNode {
   /** `null` while it does not run. */
   get pid(): number | null {
     return this.#child?.pid ?? null;
+  }
+
+  /** Whether it was started anew on purpose a moment ago. */
+  get isRenewed(): boolean {
+    return this.#options.clock.monotonicMs() < this.#renewedUntilMs;
   }
 
   get paused(): boolean {
@@ -124,6 +132,7 @@ export class LocalNode {
   /** Starts the process anew when it has ended by `signal`. Returns `false` if it was never started, or must stop. */
   renew(signal: NodeJS.Signals, afterMs = 0): boolean {
     if (this.#stopping || !this.#hasStarted) return false;
+    this.#renewedUntilMs = this.#options.clock.monotonicMs() + afterMs + RENEWAL_MS;
     this.#restart();
     this.resume();
     if (this.#child === null) this.start();

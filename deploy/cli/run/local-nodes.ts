@@ -183,6 +183,8 @@ export class LocalNodes {
   }
 
   #tell(news: LogSummary, node: LocalNode): void {
+    // That a host is away while it starts with new code is no trouble.
+    if (this.#hosts.some(({ id, isRenewed }) => id === news.verdict && isRenewed)) return;
     const text = this.#shown.textOf(news);
     if (text !== null) this.#options.onSummary({ ...news, text }, node);
   }

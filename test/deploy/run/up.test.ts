@@ -223,6 +223,7 @@ test("up --watch starts changed code without a failed request, and names the lin
   await answersWith("one");
   write('"two"');
   await answersWith("two");
+  expect(up.says(/host-. is down: it refuses/)).toBe(false);
   write('"three');
   await until(async () => {
     await answersWith("two");
