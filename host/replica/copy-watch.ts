@@ -42,6 +42,8 @@ export class CopyWatch {
   };
   #fault: CopyFault | null = null;
   #shortage: string | null = null;
+  /** A write has failed while room was short. The disk then counts as full until its reserve is free again. */
+  #isTight = false;
   /** Returns another folder in which the pool needs room; `null`: there is none. */
   beside: () => string | null = () => null;
 
@@ -72,14 +74,22 @@ export class CopyWatch {
     return this.#look(0);
   }
 
+  /** Looks for the reason why a write has failed. A record may need more room than a disk has that is not quite full. */
+  lookAfterFailure(): CopyFault | null {
+    this.#isTight = true;
+    return this.look();
+  }
+
   /** @param restMs the least time between two trials to write. */
   #look(restMs: number): CopyFault | null {
     const nowMs = this.#clock.monotonicMs();
     this.#lookedMs = nowMs;
     const path = this.#pathNow();
     if (nowMs - this.#trial.atMs >= restMs) this.#trial = { atMs: nowMs, problem: trialProblemOf(dirname(path)) };
+    const shortage = shortageIn(dirname(path));
+    this.#isTight &&= shortage !== null;
     this.#fault = this.#faultOf(path);
-    this.#shortage = shortageIn(dirname(path)) ?? shortageIn(this.beside());
+    this.#shortage = shortage ?? shortageIn(this.beside());
     return this.#fault;
   }
 
@@ -93,7 +103,8 @@ export class CopyWatch {
     if (this.#known?.path !== path) this.#known = { path, identity };
     if (this.#known.identity !== identity) return lost(path, `somebody has replaced ${path}`);
     const folder = dirname(path);
-    const problem = writeProblemOf(path) ?? writeProblemOf(folder) ?? this.#trial.problem;
+    const problem =
+      writeProblemOf(path) ?? writeProblemOf(folder) ?? this.#trial.problem ?? (this.#isTight ? FULL : null);
     if (problem === null) return null;
     const reason = problem === FULL ? `the disk of ${folder} is full. Make room there` : unwritable(folder, problem);
     return { error: unsuitable(path, reason), endsWithRestart: false };

@@ -258,7 +258,7 @@ export class ReplicaEffects {
     if (this.#options.committer.head === null) this.#judgeSchema();
   }
 
-  /** Waits while the copy is read-only: a new process could not write there either, and nobody would learn the reason. */
+  /** Waits while the copy is read-only or its disk is full: a new process could not write there either, and nobody would learn the reason. */
   async #applyOne(store: Store, { sealed, head }: Step): Promise<void> {
     for (;;) {
       try {
@@ -266,7 +266,8 @@ export class ReplicaEffects {
         else store.apply(sealed, head);
         return;
       } catch (error) {
-        if (!isHotspareError(error) || error.code !== "HS_DATA_UNSUITABLE" || this.copy.look() === null) throw error;
+        if (!isHotspareError(error) || error.code !== "HS_DATA_UNSUITABLE" || this.copy.lookAfterFailure() === null)
+          throw error;
         await sleep(this.#options.clock, UNWRITABLE_MS, this.#options.signal);
       }
     }

@@ -3,9 +3,12 @@
  * Writes that cannot be stored are rejected with a correct reason. When there is space again, everything continues by
  * itself.
  */
-import { mkdirSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
+import { CopyWatch } from "../../host/replica/copy-watch.ts";
+import { systemClock } from "../../shared/system-clock.ts";
 import { until } from "../until.ts";
 import { Ballast, MEGABYTE } from "./ballast.ts";
 import { FaultedCluster } from "./faulted-cluster.ts";
@@ -128,6 +131,60 @@ describeWith(["tmpfs"], "a host's own disk without room", () => {
     cluster.nodes.start(primary);
     await cluster.follow();
     await cluster.check();
+  });
+
+  test("a standby's, whose log cannot be moved into the database: it stays, says so, and follows with room again", async () => {
+    const cluster = await FaultedCluster.make({ hosts: 2 });
+    const { nodes } = cluster;
+    const data = join(nodes.folder, "data", "host-b");
+    const mount = await mountMemory(data, "size=160m");
+    onTestFinished(() => mount.end());
+    nodes.startAll();
+    expect(await nodes.served()).toBe("host-a");
+    await cluster.follow();
+    const put = async (path: string, value: object): Promise<number> => {
+      const request = { method: "PUT", body: JSON.stringify(value), headers: { "content-type": "application/json" } };
+      return (await fetch(`${nodes.url()}/spaces/x${path}`, request)).status;
+    };
+    expect(await put("", {})).toBe(201);
+    const write = async (name: string): Promise<void> => {
+      for (let at = 0; at < 60; at += 1) {
+        expect(await put(`/documents/${name}-${at}`, { text: "x".repeat(200_000) })).toBe(201);
+        // The standby looks at its log between two readings of the journal.
+        await sleep(30);
+      }
+    };
+    // The log keeps its size after it was moved. So it takes further records, for which the database has no room.
+    await write("before");
+    await cluster.follow();
+    const ballast = new Ballast(data);
+    ballast.leaveBytes(0);
+    await write("after");
+    await until(async () => !nodes.runs("host-b") || (await nodes.output("status")).includes("is full. Make room"));
+    ballast.drop();
+    await until(async () => !nodes.runs("host-b") || !(await nodes.output("status")).includes("is full"));
+    expect(nodes.unexpectedEnds).toEqual([]);
+    await cluster.follow();
+    await nodes.command("switchover", "--to", "host-b");
+    expect((await fetch(`${nodes.url()}/spaces/x/documents/after-59`)).status).toBe(200);
+    expect(nodes.unexpectedEnds).toEqual([]);
+  });
+
+  test("a disk with little room counts as full from a failed write until its reserve is free again", async () => {
+    const { nodes } = await FaultedCluster.make();
+    const mount = await mountMemory(join(nodes.folder, "disk"), "size=160m");
+    onTestFinished(() => mount.end());
+    const file = join(mount.point, "state.db");
+    writeFileSync(file, "");
+    const watch = new CopyWatch(() => file, systemClock);
+    expect(watch.lookAfterFailure()).toBeNull();
+    const ballast = new Ballast(mount.point);
+    ballast.leaveBytes(7 * MEGABYTE);
+    expect(watch.look()).toBeNull();
+    expect(watch.lookAfterFailure()?.error.message).toContain("is full");
+    expect(watch.look()?.error.message).toContain("is full");
+    ballast.drop();
+    expect(watch.look()).toBeNull();
   });
 });
 

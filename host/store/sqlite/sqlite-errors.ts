@@ -36,7 +36,10 @@ export const isLocalFailure = (error: unknown): boolean => LOCAL.has(resultOf(er
 /** Another connection holds the lock that was wanted. */
 export const isLocked = (error: unknown): boolean => resultOf(error) === RESULT.busy;
 
-/** A whether a constraint failed, which is an error of the application. */
+/** The disk has no room. */
+export const isFull = (error: unknown): boolean => resultOf(error) === RESULT.full;
+
+/** Returns whether a constraint failed, which is an error of the application. */
 export const isConstraint = (error: unknown): boolean => resultOf(error) === CONSTRAINT;
 
 /** Returns whether the file is damaged or not a database. */

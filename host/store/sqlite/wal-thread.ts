@@ -1,6 +1,6 @@
 /**
  * Thread that moves a store's WAL into its database while commits continue. PASSIVE takes no lock that a writer or
- * reader needs. A disk failure ends the thread, and with it the store.
+ * reader needs. A disk failure ends the thread, and with it the store, unless the disk is only full.
  */
 import { DatabaseSync } from "node:sqlite";
 import { parentPort, workerData } from "node:worker_threads";

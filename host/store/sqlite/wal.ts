@@ -3,13 +3,14 @@
  * commits continue (PASSIVE). The main thread only truncates a WAL that was moved (TRUNCATE).
  *
  * It never waits for others: while a worker holds a snapshot for an image, the WAL grows, and is truncated afterwards.
- * Like every access to the file, it fails if the disk does.
+ * Like every access to the file, it fails if the disk does. Without room it tries again later: the WAL has all data.
  */
 import { Worker } from "node:worker_threads";
 import { DatabaseSync } from "node:sqlite";
 import { SMALL_THREAD_HEAP } from "../../../shared/runtime/thread-heap.ts";
 import { threadUrl } from "../../../shared/runtime/thread-url.ts";
 import type { SqliteConnection } from "./connection.ts";
+import { isFull } from "./sqlite-errors.ts";
 
 const MIB = 1024 * 1024;
 
@@ -23,7 +24,7 @@ export const LIMIT_BYTES = 64 * MIB;
 const REST_BYTES = MIB;
 /** From so much on somebody is told why it cannot be cut, and again each time that it has doubled: an image takes a moment, a tool may stay. */
 export const WARN_BYTES = 128 * MIB;
-/** After somebody's of calls before the next attempt after a snapshot prevented one. */
+/** Number of calls before the next attempt, after a snapshot or a full disk prevented one. */
 const PAUSE_CALLS = 64;
 /** Longer than any PASSIVE takes. A thread that has ended because of the disk does not answer. */
 const CLOSE_TIMEOUT_MS = 10_000;
@@ -71,8 +72,13 @@ export class WalTruncator {
       return;
     }
     const { walBytes, restBytes } = this.#measure();
-    if (walBytes >= LIMIT_BYTES || (walBytes >= TRUNCATE_BYTES && restBytes <= REST_BYTES)) this.#truncate(walBytes);
-    else if (restBytes >= PASSIVE_BYTES) this.#movePassively();
+    try {
+      if (walBytes >= LIMIT_BYTES || (walBytes >= TRUNCATE_BYTES && restBytes <= REST_BYTES)) this.#truncate(walBytes);
+      else if (restBytes >= PASSIVE_BYTES) this.#movePassively();
+    } catch (error) {
+      if (!isFull(error)) throw error;
+      this.#pausedCalls = PAUSE_CALLS;
+    }
   }
 
   /**
@@ -137,7 +143,7 @@ export class WalTruncator {
     });
     thread.on("error", (error: Error) => {
       this.#thread = null;
-      if (couldNotStart(error)) this.#rest();
+      if (couldNotStart(error) || isFull(error)) this.#rest();
       else this.#failure = error;
     });
     // The thread holds nothing that must be finished, so the process may end while it works.
