@@ -235,6 +235,10 @@ export class Replica implements PoolAccess {
   /** Stops. If the host serves, it first publishes a `release`, so that another host follows at once. */
   async stop(): Promise<void> {
     this.stopAcceptingOrders();
+    // A term that an operator ends is no crash, however short it was.
+    const { lastTerm } = this.#state;
+    if (this.serving && lastTerm !== null && this.copyFault === null)
+      this.#options.localState.store.markStable(lastTerm.fence);
     await this.#stepDown(STOPS, null);
     this.#isStopped = true;
     this.#ticks.stop();

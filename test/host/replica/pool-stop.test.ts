@@ -1,6 +1,7 @@
 /** What a stopping pool still does. Chaos runs with real processes found these cases. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { HotspareError } from "../../../shared/errors.ts";
+import type { BootId } from "../../../shared/ids.ts";
 import { lsn, slot } from "../../../shared/position.ts";
 import { JournalReader } from "../../../host/vault/journal-reader.ts";
 import type { VaultName } from "../../../shared/vault/layout.ts";
@@ -45,6 +46,18 @@ describe("a pool that is stopped", () => {
     await until(() => pool.serving);
     await pool.stop();
     expect(pool.state.phase).toMatchObject({ type: "fenced" });
+  });
+
+  test("serves again at once at each start, however short its term was", async () => {
+    const first = await cluster.start("host-a", { first: true });
+    const settings = { ...first.state.settings, orderable: true, takeoverTimeoutMs: 3_600_000 };
+    for (let pool = first, starts = 0; starts < 3; starts += 1) {
+      await until(() => pool.serving);
+      await pool.stop();
+      pool = await cluster.start("host-a", { settings: { ...settings, bootId: `${starts}`.repeat(32) as BootId } });
+      await until(() => pool.serving);
+      expect(pool.state.lastTerm).toMatchObject({ reason: "start" });
+    }
   });
 
   test("does not report its own vault as faulty when that is closed during the last listing", async () => {
