@@ -74,8 +74,8 @@ export type ProxyEvent =
 
 export type ProxyEffect =
   /** `isUnreached`: its data address does not answer. The host passes that on to a primary that looks for a successor. */
-  | { readonly type: "probe"; readonly host: NodeId; readonly bootId: string | null; readonly isUnreached?: true }
-  | { readonly type: "probeData"; readonly host: NodeId }
+  | (Probe & { readonly type: "probe"; readonly bootId: string | null; readonly isUnreached?: true })
+  | (Probe & { readonly type: "probeData" })
   | { readonly type: "promote"; readonly pool: PoolId; readonly order: PendingOrder }
   | {
       readonly type: "askVote";
@@ -93,3 +93,9 @@ export type ProxyEffect =
 
 export const asEffects = (events: readonly ChangeEvent[]): ProxyEffect[] =>
   events.map((event) => ({ type: "event", event }));
+
+interface Probe {
+  readonly host: NodeId;
+  /** The factor for its time limit, if that is more than 1. */
+  readonly stretch?: number;
+}

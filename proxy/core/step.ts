@@ -16,6 +16,7 @@ import {
   isUnreached,
   healthWakeMs,
   newHostHealth,
+  probeStretchOf,
   stepHealth,
   type HealthEvent,
   type HostHealth,
@@ -172,7 +173,7 @@ function stepHosts(
     const step = stepHealth(health, event, nowMs, settings);
     after.set(host, step.health);
     effects.push(
-      ...step.effects.map((effect) => probeEffect(step.health, effect)),
+      ...step.effects.map((effect) => probeEffect(step.health, effect, settings)),
       ...asEffects(eventsOf(health, step.health)),
     );
   }
@@ -180,11 +181,13 @@ function stepHosts(
 }
 
 /** Binds a probe to the process that answered last by its boot id. After a failure it is unknown whether that process is alive. */
-function probeEffect(health: HostHealth, effect: "probe" | "probeData"): ProxyEffect {
+function probeEffect(health: HostHealth, effect: "probe" | "probeData", settings: Rules["settings"]): ProxyEffect {
   const { host, report, control } = health;
-  if (effect === "probeData") return { type: "probeData", host };
+  const stretch = probeStretchOf(health, settings);
+  const probe = { host, ...(stretch > 1 && { stretch }) };
+  if (effect === "probeData") return { type: "probeData", ...probe };
   const bootId = control.lastFailure === null ? (report?.body.bootId ?? null) : null;
-  return { type: "probe", host, bootId, ...(isUnreached(health) && { isUnreached: true }) };
+  return { type: "probe", ...probe, bootId, ...(isUnreached(health) && { isUnreached: true }) };
 }
 
 function healthEvent(event: ProxyEvent, host: NodeId): HealthEvent | null {

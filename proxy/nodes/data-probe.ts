@@ -35,20 +35,21 @@ export class DataProbes {
     this.#options = options;
   }
 
-  async send(host: NodeId): Promise<void> {
+  /** @param stretch the factor for the time limit. */
+  async send(host: NodeId, stretch = 1): Promise<void> {
     const { clock, addresses, onEvent } = this.#options;
     const sentMs = clock.monotonicMs();
     const now = addresses.of(host).advertise;
     const next = addresses.next(host, "advertise");
-    const hasMoved = next !== null && (await this.#probe(next)) === null;
+    const hasMoved = next !== null && (await this.#probe(next, 1)) === null;
     if (hasMoved) addresses.moved(host, "advertise", next);
-    const kind = hasMoved ? null : await this.#probe(now);
+    const kind = hasMoved ? null : await this.#probe(now, stretch);
     onEvent(kind === null ? { type: "dataAnswered", host, sentMs } : { type: "dataFailed", host, sentMs, kind });
   }
 
-  #probe(address: Address): Promise<FailureKind | null> {
+  #probe(address: Address, stretch: number): Promise<FailureKind | null> {
     const { clock, sockets, signal, timeoutMs } = this.#options;
-    return dataProbe(address, { clock, sockets, signal, timeoutMs: timeoutMs() });
+    return dataProbe(address, { clock, sockets, signal, timeoutMs: timeoutMs() * stretch });
   }
 }
 

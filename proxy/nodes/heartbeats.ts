@@ -35,17 +35,25 @@ export class Heartbeats {
   readonly #options: HeartbeatOptions;
   /** The last whole report of each host, so that it needs to send only what has changed since. */
   readonly #reports = new Map<NodeId, HostReport>();
-  readonly #unreached = new Set<NodeId>();
+  /** What the core has last said about each host. */
+  readonly #asked = new Map<NodeId, { readonly isUnreached: boolean; readonly stretch: number }>();
 
   constructor(options: HeartbeatOptions) {
     this.#options = options;
   }
 
-  /** @param bootId the process that sent the last report. @param isUnreached its data address does not answer. */
-  async send({ id: host, control: address }: HostConfig, bootId: string | null, isUnreached = false): Promise<void> {
+  /**
+   * @param bootId the process that sent the last report. @param isUnreached its data address does not answer.
+   * @param stretch the factor for the time limit.
+   */
+  async send(
+    { id: host, control: address }: HostConfig,
+    bootId: string | null,
+    isUnreached = false,
+    stretch = 1,
+  ): Promise<void> {
     const { clock, signal, onEvent, protocols, tlsRefusals } = this.#options;
-    if (isUnreached) this.#unreached.add(host);
-    else this.#unreached.delete(host);
+    this.#asked.set(host, { isUnreached, stretch });
     const sentMs = clock.monotonicMs();
     const result = (await this.#findMoved(host, bootId)) ?? (await this.#askKnown(host, address, bootId));
     if (signal.aborted) return;
@@ -101,9 +109,10 @@ export class Heartbeats {
     const askedMs = clock.monotonicMs();
     // Without the boot id the host ignores the value.
     const deviation = asked.bootId === null ? null : clocks.deviationOf(to);
-    const unreached = this.#unreached.has(to) && ({ isUnreached: true } as const);
+    const { isUnreached = false, stretch = 1 } = this.#asked.get(to) ?? {};
+    const unreached = isUnreached && ({ isUnreached } as const);
     const body = { ...asked, ...unreached, originMs: clock.wallMs(), clock: deviation, revision: revision() };
-    const result = await transport.send("heartbeat", { to, address, body, timeoutMs: timeoutMs(), signal });
+    const result = await transport.send("heartbeat", { to, address, body, timeoutMs: timeoutMs() * stretch, signal });
     if (result.type === "answer") {
       const { receivedMs, sentMs } = result.answer;
       clocks.record(to, { askedMs, receivedMs, sentMs });

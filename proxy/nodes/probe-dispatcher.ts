@@ -40,9 +40,9 @@ export class ProbeDispatcher {
     const to = this.#options.addresses.of(inquiry.host);
     switch (inquiry.type) {
       case "probe":
-        return this.#heartbeats.send(to, inquiry.bootId, inquiry.isUnreached);
+        return this.#heartbeats.send(to, inquiry.bootId, inquiry.isUnreached, inquiry.stretch);
       case "probeData":
-        return this.#dataProbes.send(inquiry.host);
+        return this.#dataProbes.send(inquiry.host, inquiry.stretch);
       case "askVote":
         return requestVote(inquiry, to, this.#options.voting());
     }

@@ -21,6 +21,7 @@ import {
   type FailureKind,
   type ProbeEstimator,
 } from "./probe-estimator.ts";
+import { afterMistake, afterRoundTrip, longestStretch, NO_PATIENCE, stretchOf, type Patience } from "./patience.ts";
 import type { FailoverSettings } from "./timing.ts";
 
 export type DownReason = "refused" | "missed" | "data-unreachable" | "hung";
@@ -37,6 +38,7 @@ export interface HostHealth {
   readonly control: ProbeEstimator;
   readonly data: ProbeEstimator;
   readonly promptness: Promptness;
+  readonly patience: Patience;
   /** The newest report, ordered by the time of its probe. */
   readonly report: { readonly body: HostReport; readonly sentMs: number; readonly roundTripMs: number } | null;
   /** The first sign of the present problem; `null` while up. */
@@ -95,6 +97,7 @@ export const newHostHealth = (host: NodeId, nowMs: number): HostHealth => ({
   control: newEstimator,
   data: newEstimator,
   promptness: NOT_PROMPT,
+  patience: NO_PATIENCE,
   report: null,
   troubleSinceMs: null,
   pace: "normal",
@@ -119,6 +122,15 @@ export function stepHealth(
 
 /** Returns when something has to happen even without news. */
 export const healthWakeMs = (health: HostHealth): number => Math.min(health.probeDueMs, health.dataDueMs);
+
+/**
+ * Returns the factor for the time limit of the host's probes. A silent host gets the longest: otherwise no proxy would ever hear one
+ * that is always late.
+ */
+export const probeStretchOf = (health: HostHealth, settings: FailoverSettings): number =>
+  isSilenced(health) ? longestStretch(settings) : stretchOf(health.patience, settings);
+
+const isSilenced = ({ verdict }: HostHealth): boolean => verdict.type === "down" && verdict.reason === "missed";
 
 function take(health: HostHealth, event: HealthEvent, nowMs: number, settings: FailoverSettings): HostHealth {
   switch (event.type) {
@@ -175,7 +187,7 @@ function takeReport(
   body: HostReport,
   sentMs: number,
   nowMs: number,
-  { storageFreshMs }: FailoverSettings,
+  settings: FailoverSettings,
 ): HostHealth {
   const control = afterAnswer(health.control, sentMs);
   if (health.report !== null && sentMs < health.report.sentMs) return { ...health, control };
@@ -184,13 +196,14 @@ function takeReport(
   const distrustedMs = (body.quarantined ?? null) === null ? null : (health.distrustedMs ?? nowMs);
   // Of the time before the first report nothing bad is known.
   const sinceMs = health.report === null ? never : (health.writesSinceMs ?? nowMs);
-  const writesSinceMs = vaultProblemOf(body, storageFreshMs) === null ? sinceMs : null;
+  const writesSinceMs = vaultProblemOf(body, settings.storageFreshMs) === null ? sinceMs : null;
   return {
     ...health,
     control,
     backMs,
     distrustedMs,
     writesSinceMs,
+    patience: afterRoundTrip(health.patience, nowMs - sentMs, nowMs, settings),
     report: { body, sentMs, roundTripMs: nowMs - sentMs },
   };
 }
@@ -215,8 +228,13 @@ function judge(health: HostHealth, nowMs: number, settings: FailoverSettings): H
   const backMs = isBack ? nowMs : health.backMs;
   const wasUp = health.wasUp || verdict.type === "up";
   const troubleSinceMs = troubled ? (health.troubleSinceMs ?? troubleMs(health, nowMs)) : null;
-  return { ...health, verdict, backMs, wasUp, troubleSinceMs };
+  const patience = isBack && wasOnlySlow(health) ? afterMistake(health.patience, nowMs) : health.patience;
+  return { ...health, verdict, backMs, wasUp, troubleSinceMs, patience };
 }
+
+/** No other process has answered since the host fell silent. */
+const wasOnlySlow = (health: HostHealth): boolean =>
+  isSilenced(health) && health.backMs <= (health.troubleSinceMs ?? never);
 
 function verdictOf(health: HostHealth, nowMs: number, settings: FailoverSettings): Verdict {
   const reason = downReason(health, nowMs, settings);
@@ -236,9 +254,10 @@ export const isUnreached = ({ verdict, control, data }: HostHealth): boolean =>
   verdict.type === "down" && control.answers > 0 && control.lastFailure === null && data.lastFailure !== null;
 
 function downReason(health: HostHealth, nowMs: number, settings: FailoverSettings): DownReason | null {
+  const stretch = stretchOf(health.patience, settings);
   const silentMs = isPrompt(health.promptness, nowMs, settings) ? settings.promptSilentMs : settings.silentMs;
-  const control = estimatorState(health.control, nowMs, { ...settings, silentMs });
-  const data = estimatorState(health.data, nowMs, settings);
+  const control = estimatorState(health.control, nowMs, { ...settings, silentMs: silentMs * stretch });
+  const data = estimatorState(health.data, nowMs, { ...settings, silentMs: settings.silentMs * stretch });
   const bothRefused = health.control.refusals > 0 && health.data.refusals > 0;
   if ((control === "gone" && health.data.failures > 0) || (data === "gone" && bothRefused)) return "refused";
   if (control === "silent") return health.control.refusals > 0 ? "refused" : "missed";

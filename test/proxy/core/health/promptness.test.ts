@@ -36,6 +36,17 @@ class Answering {
     return null;
   }
 
+  /** Returns how often host A became down in that time. */
+  countDowns(ms: number): number {
+    let downs = 0;
+    for (let at = 0, was = false; at < ms; at += 10) {
+      const isDown = this.run(10).world.verdict(A).startsWith("down");
+      if (isDown && !was) downs += 1;
+      was = isDown;
+    }
+    return downs;
+  }
+
   run(ms: number): this {
     for (const endMs = this.world.nowMs + ms; this.world.nowMs < endMs;) {
       this.world.nowMs += 1;
@@ -57,7 +68,9 @@ class Answering {
       const { host } = effect;
       const kind = effect.type === "probe" ? "probe" : "data";
       if (host === A && kind === "probe") this.probes += 1;
-      const silent = host === A && sentMs >= this.#pausedMs;
+      const limitMs = TIMEOUT_MS * (effect.stretch ?? 1);
+      const answerMs = this.#answerMs(sentMs);
+      const silent = (host === A && sentMs >= this.#pausedMs) || answerMs > limitMs;
       const body = host === A ? primary(A, 1) : report(host);
       const answer = (): void => {
         world.tell(
@@ -69,7 +82,7 @@ class Answering {
       const failure = (): void => {
         world.tell({ type: kind === "probe" ? "probeFailed" : "dataFailed", host, sentMs, kind: "timeout" });
       };
-      const atMs = sentMs + (silent ? TIMEOUT_MS : this.#answerMs(sentMs));
+      const atMs = sentMs + (silent ? limitMs : answerMs);
       this.#answers = [...this.#answers, { atMs, tell: silent ? failure : answer }];
     }
   }
@@ -111,4 +124,18 @@ test("a prompt host is not probed more often", () => {
   expect(hosts.run(10_000).probes).toBeLessThanOrEqual(41);
   expect(HOSTS.map((host) => hosts.world.verdict(host))).toEqual(["up", "up", "up"]);
   expect(hosts.world.verdict(B)).toBe("up");
+});
+
+test.each([400, 900, 1800])("a host that answers after %i ms is down a few times, and then up for good", (answerMs) => {
+  const hosts = new Answering((nowMs) => (nowMs < 5000 ? 2 : answerMs)).run(5000);
+  expect(hosts.countDowns(60_000)).toBeLessThanOrEqual(5);
+  expect(hosts.countDowns(180_000)).toBe(0);
+  expect(hosts.world.verdict(A)).toBe("up");
+  expect(hosts.pause(10_000)).not.toBeNull();
+});
+
+test("a host that was slow, and has answered at once for some minutes, is missed as soon as ever", () => {
+  const hosts = new Answering((nowMs) => (nowMs > 5000 && nowMs < 65_000 ? 1800 : 2)).run(260_000);
+  expect(hosts.pause()).toBeLessThanOrEqual(600);
+  expect(hosts.world.verdict(A)).toMatch(/^down/);
 });

@@ -1,0 +1,40 @@
+/**
+ * Learns from wrong verdicts: a host that was silent, and then answers as the same process, was only slow. Pure.
+ *
+ * On an overloaded machine each takeover adds work, which makes the next host silent. So after several wrong verdicts a
+ * proxy gives that host's probes more time, and allows it a longer silence, until the host answers in time again. A
+ * refused connection counts as soon as ever.
+ */
+import type { FailoverSettings } from "./timing.ts";
+
+export interface Patience {
+  /** Number of recent wrong verdicts. */
+  readonly mistakes: number;
+  /** When the host last needed patience, or a mistake was forgotten. */
+  readonly neededMs: number;
+}
+
+export const NO_PATIENCE: Patience = { mistakes: 0, neededMs: Number.NEGATIVE_INFINITY };
+
+/** So many wrong verdicts change nothing: a machine may be paused now and then. */
+const FREE_MISTAKES = 2;
+const MAX_DOUBLINGS = 3;
+
+export const afterMistake = ({ mistakes }: Patience, nowMs: number): Patience => ({
+  mistakes: Math.min(mistakes + 1, FREE_MISTAKES + MAX_DOUBLINGS),
+  neededMs: nowMs,
+});
+
+/** Forgets one mistake for each window in which half of the present time limit would have been enough. */
+export function afterRoundTrip(before: Patience, ms: number, nowMs: number, settings: FailoverSettings): Patience {
+  if (before.mistakes === 0) return before;
+  if (ms > (settings.timeoutMs * stretchOf(before, settings)) / 2) return { ...before, neededMs: nowMs };
+  return nowMs - before.neededMs < settings.dampWindowMs ? before : { mistakes: before.mistakes - 1, neededMs: nowMs };
+}
+
+/** Returns the factor for a host's time limit and silence. Together they grow to `health.damp` at most. */
+export const stretchOf = ({ mistakes }: Patience, settings: FailoverSettings): number =>
+  Math.min(2 ** Math.max(0, mistakes - FREE_MISTAKES), longestStretch(settings));
+
+export const longestStretch = ({ dampMs, silentMs, timeoutMs }: FailoverSettings): number =>
+  Math.max(1, Math.min(2 ** MAX_DOUBLINGS, dampMs / (silentMs + timeoutMs)));
