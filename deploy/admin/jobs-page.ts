@@ -10,8 +10,9 @@ import { spanText, timeText } from "../../proxy/status/time-text.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { behindText, MOST_COUNTED } from "../../shared/wire/job-report.ts";
 import { countText, laterText } from "../cli/jobs/count-text.ts";
-import { aloneNames, CHECK_FIRST, heldBy, runningText, type HeldBy } from "../cli/jobs/job-problems.ts";
+import { aloneNames, heldBy, runningText, type HeldBy } from "../cli/jobs/job-problems.ts";
 import type { FailedJob, NamedJobs, PoolJobs } from "../cli/jobs/pool-jobs.ts";
+import { CHECK_FIRST } from "../../proxy/status/busy-workers.ts";
 
 export interface ShownJobs extends PoolJobs {
   /** Some of those that were set aside. Absent: none. */

@@ -4,8 +4,8 @@
  * names are accepted in `Host`. Other machines need TLS and a token.
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import { type Config } from "../../shared/config/settings/config.ts";
-import { isLoopback, type Address, formatAddress } from "../../shared/net/address.ts";
+import type { Config } from "../../shared/config/settings/config.ts";
+import { isLoopback, formatAddress, type Address } from "../../shared/net/address.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { Sockets } from "../../shared/net/sockets.ts";
 import {
@@ -20,7 +20,7 @@ import {
 import type { Clock } from "../../shared/clock.ts";
 import type { DayHistory } from "../status/day-history.ts";
 import type { EventLog } from "../status/event-log.ts";
-import { UNDER_SYSTEMD } from "../status/findings/findings.ts";
+import { UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import type { PageParts } from "./page/overview-page.ts";
 import { withRelativeLinks } from "./relative-links.ts";
 import { answerProbe, type ProbeOptions } from "./health-endpoints.ts";

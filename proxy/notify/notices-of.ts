@@ -1,6 +1,7 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
-import { findings, UNDER_SYSTEMD } from "../status/findings/findings.ts";
+import { findings } from "../status/findings/findings.ts";
+import { UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";

@@ -29,7 +29,7 @@ import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import type { CallHeartbeat } from "./call-heartbeat.ts";
 import { noticeText } from "./notice-text.ts";
-import type { Around } from "../status/findings/findings.ts";
+import type { Around } from "../status/findings/judged-view.ts";
 import { drillNotice, noticesOf, takeoverNotice } from "./notices-of.ts";
 import { nameOf, placeOf, type SendNotice } from "./send-notice.ts";
 

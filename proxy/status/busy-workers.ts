@@ -16,6 +16,9 @@ const minutesText = (ms: number): string => `${Math.round(ms / MINUTE_MS)} min`;
 export const mayBeBusy = ({ running, donePerMinute }: Pick<JobReport, "running" | "donePerMinute">): boolean =>
   running > 0 && donePerMinute === 0;
 
+/** Nobody can tell a job that keeps its process busy from one that lets others run beside it. */
+export const CHECK_FIRST = "First check that the running version of the application has these jobs";
+
 /**
  * Returns which jobs wait, and with what the workers are busy; `null`: no job waits for that reason.
  *

@@ -2,7 +2,7 @@
 import type { Page } from "playwright-core";
 import { ACTIONS_PATH } from "../../deploy/admin/person.ts";
 import { answerPage } from "../../proxy/admin/page/answer-page.ts";
-import { UNDER_SYSTEMD } from "../../proxy/status/findings/findings.ts";
+import { UNDER_SYSTEMD } from "../../proxy/status/findings/judged-view.ts";
 import { FORMS } from "./forms.ts";
 import { DAY, EVENTS, NOW_MS } from "./past.ts";
 import { SCREENS } from "./screens.ts";

@@ -10,7 +10,7 @@ import { formatAddress } from "../../../shared/net/address.ts";
 import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
 import { exchange } from "../../../shared/wire/transport/http-exchange.ts";
-import { withAnswers, type AddressAnswer, type ClusterAddress } from "./address-view.ts";
+import { withAnswers, type AddressAnswer, type ClusterAddress } from "../../../proxy/status/address-view.ts";
 
 export interface AddressQuery {
   /** Of `control`. */

@@ -3,13 +3,13 @@
  * hosts' unsigned probes. Names each silent node with the reason. Never hangs or throws.
  */
 import type { Clock } from "../../../shared/clock.ts";
-import { type Config } from "../../../shared/config/settings/config.ts";
+import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeSockets } from "../../../shared/net/sockets.ts";
 import { releaseName } from "../../../shared/wire/release-name.ts";
 import { reportedHost } from "../../../proxy/status/busy-workers.ts";
 import { hostVaultProblem, writeProblem } from "../../../proxy/status/known-vault.ts";
 import { reportedPool } from "../../../proxy/status/reported-pool.ts";
-import { clusterAddresses, type ClusterAddress } from "./address-view.ts";
+import { clusterAddresses, type ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { askedAddresses } from "./asked-addresses.ts";
 import { askJson, type JsonAnswer } from "./ask-json.ts";
 import { differenceText, heardView, mergedView } from "./merged-view.ts";

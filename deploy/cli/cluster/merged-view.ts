@@ -103,7 +103,3 @@ export function differenceText(seen: Seen, shown: View): string | null {
   const all = [...hosts, ...pools];
   return all.length === 0 ? null : `it sees otherwise: ${all.join(", ")}`;
 }
-
-/** Returns a remark on a pool that some proxies lack; `null`: all that are known have it. */
-export const onlyAtText = ({ onlyAt = [] }: PoolStatus): string | null =>
-  onlyAt.length === 0 ? null : `only ${onlyAt.join(", ")} ${onlyAt.length === 1 ? "has" : "have"} it`;

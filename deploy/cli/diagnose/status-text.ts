@@ -8,20 +8,19 @@ import { membersRemark, strangersHere, type MemberState } from "../../../shared/
 import { jobRemarks } from "../../../shared/wire/job-report.ts";
 import { programRemarks } from "../../../shared/wire/program-report.ts";
 import { isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
-import { rivalText } from "../cluster/address-view.ts";
-import { onlyAtText } from "../cluster/merged-view.ts";
+import { rivalText } from "../../../proxy/status/address-view.ts";
 import { noSuccessorText } from "./no-successor.ts";
 import { roleText } from "./role-text.ts";
-import type { HostStatus, PoolStatus } from "../../../proxy/status/status-view.ts";
+import type { HostStatus, PoolStatus, BackupStatus } from "../../../proxy/status/status-view.ts";
 import { nodeRemarks } from "../../../proxy/status/node-remarks.ts";
 import { backupText } from "../../../proxy/status/backup-status.ts";
-import type { BackupStatus } from "../../../proxy/status/status-view.ts";
 import { issuedTexts } from "../../../proxy/status/issued-certificates.ts";
 import { lostPools, lostPoolsText } from "../../../proxy/status/lost-pools.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { maintenanceText } from "../cluster/maintenance-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
-import { commonFindings } from "../../../proxy/status/findings/common-findings.ts";
+import { clusterFindings } from "../../../proxy/status/findings/cluster-findings.ts";
+import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 
 export interface StatusLook {
   readonly colours: boolean;
@@ -55,7 +54,7 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
     `${bold(`cluster ${status.cluster}`)}${source}`,
     ...maintenance,
     ...(lost.length === 0 ? [] : [yellow(safeText(lostPoolsText(lost)))]),
-    ...commonFindings(status).flatMap(({ lines }) => lines.map(({ text }) => yellow(safeText(text)))),
+    ...clusterFindings(status).flatMap(({ lines = [] }) => lines.map(({ text }) => yellow(safeText(text)))),
     ...tables,
     ...memberLines(status, look),
     ...backupLines(status.backups ?? []),

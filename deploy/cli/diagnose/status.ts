@@ -6,12 +6,11 @@
 import type { Command } from "commander";
 import type { UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";
 import { sleep } from "../../../shared/clock.ts";
-import { type Config } from "../../../shared/config/settings/config.ts";
+import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { exclusionReason, maintenanceAt, poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
 import { exportEntry, soleHostOf, type PoolDecisions } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { clusterStatus, isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
-import { onlyAtText } from "../cluster/merged-view.ts";
 import type { PoolStatus } from "../../../proxy/status/status-view.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
@@ -26,6 +25,7 @@ import { statusText } from "./status-text.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
+import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 
 interface StatusOptions extends CommandOptions {
   readonly watch?: true;

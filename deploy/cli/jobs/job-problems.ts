@@ -1,7 +1,7 @@
 /** Says why jobs of a pool wait: nothing can be written, their worker cannot start, or others occupy it. Pure. */
 import { isUnclaimed, type JobCounts } from "../../../host/app/jobs/job-counts.ts";
 import { spanText } from "../../../proxy/status/time-text.ts";
-import { mayBeBusy } from "../../../proxy/status/busy-workers.ts";
+import { mayBeBusy, CHECK_FIRST } from "../../../proxy/status/busy-workers.ts";
 import { knownVaultText } from "../../../proxy/status/known-vault.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { behindText } from "../../../shared/wire/job-report.ts";
@@ -51,9 +51,6 @@ export function heldBy(one: WaitingJobs, { jobs, problems = [] }: Found): HeldBy
 
 const sum = (jobs: readonly WaitingJobs[], field: "running" | "donePerMinute"): number =>
   jobs.reduce((total, one) => total + one[field], 0);
-
-/** Nobody can tell a job that keeps its process busy from one that lets others run beside it. */
-export const CHECK_FIRST = "First check that the running version of the application has these jobs";
 
 /** `report for 12 min`: names with jobs that run, first the one that runs for longest. */
 export const runningText = (jobs: readonly WaitingJobs[]): string =>

@@ -1,7 +1,7 @@
 /** After a pool got floating addresses: waits for their holders, and warns of an address that no proxy takes. */
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import type { ClusterAddress } from "../cluster/address-view.ts";
+import type { ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { clusterStatus } from "../cluster/cluster-status.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import type { CommandContext } from "../terminal/command.ts";

@@ -3,7 +3,7 @@ import { SILENT_MS } from "../../../proxy/core/addresses/holder-state.ts";
 import { wantedHolders, type Member } from "../../../proxy/core/addresses/choose-holders.ts";
 import { exclusionReason, type Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeId } from "../../../shared/ids.ts";
-import type { ClusterAddress } from "../cluster/address-view.ts";
+import type { ClusterAddress } from "../../../proxy/status/address-view.ts";
 
 export interface AddressForecast {
   readonly ip: string;

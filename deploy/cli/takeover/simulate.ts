@@ -6,7 +6,7 @@ import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
-import type { ClusterAddress } from "../cluster/address-view.ts";
+import type { ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { clusterStatus } from "../cluster/cluster-status.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { addressForecast, addressForecastText, withoutOffline, type AddressForecast } from "./address-forecast.ts";

@@ -3,7 +3,7 @@ import type { ProxyStatus } from "../../status/proxy-status.ts";
 import { causeText } from "../../status/cause-text.ts";
 import { nodeRemarks } from "../../status/node-remarks.ts";
 import { perSecond } from "./day-graphs.ts";
-import { isActive, isSilent } from "../../status/findings/findings.ts";
+import { isActive, isSilent } from "../../status/findings/judged-view.ts";
 import { html, type Html } from "./html.ts";
 import { markOf, type Mark } from "./marks.ts";
 

@@ -1,4 +1,5 @@
 /** One thing that needs attention, with what to do about it. */
+import type { FindingLine } from "./finding-line.ts";
 
 /** `bad`: requests fail or wait; `moving`: a host is taking over; `warn`: the next failure could do harm. */
 export type Tone = "ok" | "warn" | "moving" | "bad";
@@ -20,6 +21,8 @@ export interface Finding {
   readonly steps: readonly Step[];
   /** Other events say when it began. */
   readonly hasEvents?: true;
+  /** The same in a terminal, with longer cures. Absent: the doctor probes this itself, and knows more. */
+  readonly lines?: readonly FindingLine[];
 }
 
 export const step = (order: string, because: string, command: string | null): Step => ({ order, because, command });

@@ -1,21 +1,22 @@
 /** Jobs that wait although their time has come, as a matter of their pool. Pure. */
 import { jobProblems } from "../../../shared/wire/job-report.ts";
-import { busyText } from "../busy-workers.ts";
-import type { ProxyStatus } from "../proxy-status.ts";
+import { busyText, CHECK_FIRST } from "../busy-workers.ts";
 import { step, warn, type Finding } from "./finding.ts";
-
-type Pool = ProxyStatus["pools"][number];
+import { warning } from "./finding-line.ts";
+import type { Around, JudgedView } from "./judged-view.ts";
+import type { PoolStatus } from "../status-view.ts";
 
 /** Returns them as the host of the pool reports them among its alarms. */
-export const jobTexts = (pool: Pool): readonly string[] => waitingTexts(pool).map((text) => `${pool.id}: ${text}`);
+export const jobTexts = (pool: PoolStatus): readonly string[] =>
+  waitingTexts(pool).map((text) => `${pool.id}: ${text}`);
 
-function waitingTexts({ jobs }: Pool): readonly string[] {
+function waitingTexts({ jobs = null }: PoolStatus, runs?: string): readonly string[] {
   if (jobs === null) return [];
-  const busy = busyText(jobs);
+  const busy = busyText(jobs, runs);
   return busy === null ? jobProblems(jobs) : [busy];
 }
 
-export const jobFindings = ({ pools, hosts }: ProxyStatus): readonly Finding[] =>
+export const jobFindings = ({ pools, hosts }: JudgedView, { busy }: Around): readonly Finding[] =>
   pools.flatMap((pool) => {
     // Without the vault or with an error in their file no worker can begin a job, so the host does not report them.
     const reported = hosts.flatMap(({ alarms }) => alarms);
@@ -23,5 +24,18 @@ export const jobFindings = ({ pools, hosts }: ProxyStatus): readonly Finding[] =
     if (texts.length === 0) return [];
     const because = "Their page says what holds them up, and what to do.";
     const look = { ...step("Look at its jobs.", because, `hotspare jobs --pool ${pool.id}`), jobsOf: pool.id };
-    return [warn(`Jobs of ${pool.id} wait.`, `${waitingTexts(pool).join("; ")}.`, look)];
+    const waiting = waitingTexts(pool, busy?.get(pool.id));
+    const lines = waiting.map((text) => warning("pools", `pool ${pool.id}: ${text}`, cureOf(pool)));
+    return [{ ...warn(`Jobs of ${pool.id} wait.`, `${waiting.join("; ")}.`, look), lines }];
   });
+
+/** Never advises to delete jobs that only wait for a busy worker. */
+function cureOf({ jobs = null }: PoolStatus): string {
+  if (jobs === null || busyText(jobs) === null) return UNKNOWN;
+  return (jobs.alone ?? []).length > 0 ? ALONE : BUSY;
+}
+
+const ALONE = "wait, or stop that one with hotspare jobs --cancel-running <name> if the others are urgent";
+const BUSY = `${CHECK_FIRST}. Then hotspare jobs shows what runs, and for how long. If it hangs, stop it with hotspare jobs --cancel-running <name>`;
+const UNKNOWN =
+  "run a version of the application that has these jobs. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";

@@ -1,30 +1,44 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
-import type { ProxyStatus } from "../proxy-status.ts";
 import { namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
+import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
+import type { JudgedView } from "./judged-view.ts";
+import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../status-view.ts";
 
-export function nodeFindings(status: ProxyStatus): readonly Finding[] {
+export function nodeFindings(status: JudgedView): readonly Finding[] {
   const isExplained = explained(status);
   const troubled = [...status.hosts, ...status.proxies].flatMap((node) => {
-    const { quarantined, configProblem, protocol } = node;
-    const { alarms = [], hanging = [] }: Partial<ProxyStatus["hosts"][number]> = node;
+    const { quarantined = null, configProblem = null, protocol = null } = node;
+    const { alarms = [], hanging = [] }: Partial<HostStatus> = node;
     const own = alarms.filter((text) => !isExplained(text));
     const wrong = nodeRemarks({ quarantined, configProblem, protocol, hanging, alarms: own });
-    return wrong.length === 0 ? [] : [{ id: node.id, detail: wrong.join("; ") }];
+    return wrong.length === 0 ? [] : [{ id: node.id, detail: wrong.join("; "), lines: nodeLines(node) }];
   });
   // What several nodes report alike has one cause, such as an error in the application.
   const look = step("See what is wrong, and how to solve it.", "", "hotspare doctor");
-  return [...Map.groupBy(troubled, ({ detail }) => detail)].map(([detail, nodes]) =>
-    FULL_DISK.test(detail)
-      ? warn(
-          `The disk of ${namesOf(nodes)} is full.`,
-          detail,
-          ...nodes.flatMap(({ id }) => makeRoom(id, [detail])),
-          look,
-        )
-      : warn(`${namesOf(nodes)} ${nodes.length === 1 ? "needs" : "need"} a look.`, detail, look),
-  );
+  return [...Map.groupBy(troubled, ({ detail }) => detail)].map(([detail, nodes]) => {
+    const room = nodes.flatMap(({ id }) => makeRoom(id, [detail]));
+    const headline =
+      room.length > 0
+        ? `The disk of ${namesOf(nodes)} is full.`
+        : `${namesOf(nodes)} ${nodes.length === 1 ? "needs" : "need"} a look.`;
+    return { ...warn(headline, detail, ...room, look), lines: nodes.flatMap(({ lines }) => lines) };
+  });
+}
+
+/** For alarms and threads that hang, the doctor reads the report of the host itself. */
+function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | ProxyNodeStatus): readonly FindingLine[] {
+  const invalid = `the configuration file of ${id} is not valid: ${configProblem}`;
+  const distrusts = `${id} distrusts its clock: ${quarantined}`;
+  const links = { follows: [[trouble.clock(id), trouble.clocks]] };
+  return [
+    ...(configProblem
+      ? [lastingError("configuration", invalid, "correct it: the node could not restart with it")]
+      : []),
+    ...(protocol ? [warning("versions", `${id} ${protocol}`, "upgrade the older one")] : []),
+    ...(quarantined ? [warning("clocks", distrusts, setClockOf(`the machine of ${id}`), links)] : []),
+  ];
 }
 
 const FULL_DISK = /HS_DATA_UNSUITABLE: (the disk of .+? is full)/;
@@ -38,7 +52,7 @@ export function makeRoom(id: string, alarms: readonly string[]): readonly Step[]
 }
 
 /** Returns whether another finding names the cause of an alarm, and what to do about it. */
-function explained({ pools }: ProxyStatus): (alarm: string) => boolean {
+function explained({ pools }: JudgedView): (alarm: string) => boolean {
   const has = (wanted: string): boolean => pools.some(({ state }) => state === wanted);
   const codes = has("vault-unavailable") ? ["HS_VAULT_"] : has("waiting") ? ["HS_VAULT_BEHIND"] : [];
   const texts = new Set([...pools.flatMap(jobTexts), ...pools.flatMap(programText)]);
@@ -46,5 +60,5 @@ function explained({ pools }: ProxyStatus): (alarm: string) => boolean {
 }
 
 /** The trouble of a pool begins with its host, and the alarm of that host with the pool. */
-const programText = ({ id, state, primary, trouble }: ProxyStatus["pools"][number]): readonly string[] =>
-  state !== "failing" || trouble === null ? [] : [`${id}:${trouble.slice(String(primary).length + 1)}`];
+const programText = ({ id, state, primary, trouble: why = null }: PoolStatus): readonly string[] =>
+  state !== "failing" || why === null ? [] : [`${id}:${why.slice(String(primary).length + 1)}`];

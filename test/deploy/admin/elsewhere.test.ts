@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { Actions } from "../../../deploy/admin/actions.ts";
 import { makeSpaceToken, operatorEntryText } from "../../../deploy/cli/init/make-token.ts";
 import { Admin } from "../../../proxy/admin/admin.ts";
-import { UNDER_SYSTEMD } from "../../../proxy/status/findings/findings.ts";
+import { UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { DayHistory } from "../../../proxy/status/day-history.ts";
 import { EventLog } from "../../../proxy/status/event-log.ts";
 import { systemClock } from "../../../shared/system-clock.ts";

@@ -1,6 +1,6 @@
 /** What commands say of floating addresses, from the words of several proxies. */
 import { describe, expect, it } from "vitest";
-import { clusterAddresses } from "../../../deploy/cli/cluster/address-view.ts";
+import { clusterAddresses } from "../../../proxy/status/address-view.ts";
 import type { AddressStatus, View } from "../../../proxy/status/status-view.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";

@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http";
 import { Registry } from "prom-client";
 import { afterEach, expect, it } from "vitest";
 import type { AddressStatus } from "../../../proxy/status/status-view.ts";
-import { clusterAddresses, withAnswers, type ClusterAddress } from "../../../deploy/cli/cluster/address-view.ts";
+import { clusterAddresses, withAnswers, type ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { askedAddresses } from "../../../deploy/cli/cluster/asked-addresses.ts";
 import { proxyMetrics } from "../../../proxy/admin/proxy-metrics.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";

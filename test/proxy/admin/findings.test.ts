@@ -1,6 +1,7 @@
 /** The sentence at the top of the page, for each kind of trouble, from the core's own state. */
 import { describe, expect, test } from "vitest";
-import { findings, UNDER_SYSTEMD } from "../../../proxy/status/findings/findings.ts";
+import { findings } from "../../../proxy/status/findings/findings.ts";
+import { UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { A, B, C, fence, primary, report, RULES, type World } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
@@ -330,4 +331,13 @@ test("the status page shows what operators typed as text, not as HTML", () => {
   });
   expect(page).not.toContain("<script>alert");
   expect(page).toContain("&quot;&gt;&lt;script&gt;alert(1)&lt;/script&gt;&#39;&amp;");
+});
+
+test("the status page, like the doctor, does not count a holder whose machine has lost the address", () => {
+  const status = statusOf(followed());
+  const problem = "the interface eth0 is not connected";
+  const address = { ip: "10.0.0.100/24", on: "eth0", pool: null, holder: status.self, problem, rival: null };
+  const [finding] = findings({ ...status, addresses: [address] });
+  expect(finding).toMatchObject({ tone: "bad", headline: "No proxy has the address 10.0.0.100/24." });
+  expect(finding?.lines?.map(({ level }) => level)).toEqual(["error", "warning"]);
 });

@@ -1,5 +1,5 @@
 /** The page of a proxy that by default has seen no events, and offers no operations. */
-import { UNDER_SYSTEMD } from "../../../proxy/status/findings/findings.ts";
+import { UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { overviewPage, type PageParts } from "../../../proxy/admin/page/overview-page.ts";
 import type { ProxyStatus } from "../../../proxy/status/proxy-status.ts";
 

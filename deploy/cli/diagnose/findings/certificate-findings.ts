@@ -1,14 +1,19 @@
 /** Checks the certificates of this machine, and whether the nodes and this machine accept those of each other. Pure. */
-import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
-import { certificateCure } from "../../../../proxy/status/issued-certificates.ts";
 import { respondingHosts, type DoctorFacts, type TlsFacts } from "./facts.ts";
-import { orOk, trouble, warning, lastingError, type Finding } from "./finding.ts";
+import {
+  orOk,
+  trouble,
+  warning,
+  lastingError,
+  setClockOf,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
 import { hasBrokenCertificate, refusingBy, type RefusingNode } from "./trust.ts";
-import { setClockOf } from "../../../../proxy/status/findings/common-findings.ts";
+import { viewLines, machineOf } from "./view-lines.ts";
 
 const SUBJECT = "certificates";
 
-export function certificateFindings(facts: DoctorFacts): readonly Finding[] {
+export function certificateFindings(facts: DoctorFacts): readonly FindingLine[] {
   const own = facts.tls.flatMap((one) => orOk(ownFindings(one), SUBJECT, `tls.${one.section} is valid`));
   // With a broken certificate here, each node refuses this machine, and none of them is to blame.
   if (hasBrokenCertificate(facts)) return own;
@@ -17,7 +22,7 @@ export function certificateFindings(facts: DoctorFacts): readonly Finding[] {
   const isOurs = refusing.filter(({ reason }) => byWhoseClock(reason) !== null).length > accepting;
   return [
     ...own,
-    ...elsewhere(facts),
+    ...viewLines(facts, SUBJECT),
     ...refusing.map((node) => ({
       ...(refusedByClock(node, isOurs) ?? refused(node, machineOf(facts, node.id))),
       states: [trouble.node(node.id)],
@@ -25,7 +30,7 @@ export function certificateFindings(facts: DoctorFacts): readonly Finding[] {
   ];
 }
 
-function ownFindings({ section, files, trouble: reason, concerns, openKey }: TlsFacts): readonly Finding[] {
+function ownFindings({ section, files, trouble: reason, concerns, openKey }: TlsFacts): readonly FindingLine[] {
   const links = section === "control" ? { states: [trouble.stranger] } : {};
   if (reason !== null)
     return [lastingError(SUBJECT, reason, `check the files of tls.${section}; see docs/tls.md`, links)];
@@ -40,42 +45,6 @@ function ownFindings({ section, files, trouble: reason, concerns, openKey }: Tls
   ];
 }
 
-/** A concern begins with the keys of the configuration. */
-const KEYED = /^(tls\.\w+\.\w+(?:, tls\.\w+\.\w+)*): (.*)$/s;
-const certificateIn = (reason: string): string => KEYED.exec(reason)?.[2] ?? reason;
-
-const keysIn = (reason: string): string => KEYED.exec(reason)?.[1] ?? /^tls\.\w+\.cert/.exec(reason)?.[0] ?? "tls";
-
-/** Nodes of one machine use the same files. A loopback address says nothing about the machine. */
-function machineOf({ config }: DoctorFacts, id: string): string {
-  const host = config.hosts.find((one) => one.id === id)?.control;
-  const address = host ?? config.proxies.find((one) => one.id === id)?.gossip;
-  return address === undefined || isLoopback(address.host) || isWildcard(address) ? id : address.host;
-}
-
-/** What nodes on other machines report of their certificates. This machine's certificates have findings of their own. */
-function elsewhere(facts: DoctorFacts): readonly Finding[] {
-  const known = new Set(facts.tls.flatMap(({ concerns }) => concerns.map(({ reason }) => certificateIn(reason))));
-  const hosts = respondingHosts(facts).map(({ host, report }) => ({ id: host.id as string, ...report }));
-  const reported = [...hosts, ...facts.status.proxies].flatMap(({ id, certificates = [] }) =>
-    certificates.map((one) => ({ id, ...one })),
-  );
-  const others = reported.filter(({ reason }) => !known.has(certificateIn(reason)));
-  // One certificate often serves several sections.
-  const causeOf = (reason: string): string => certificateIn(reason).replaceAll(/tls\.\w+/g, "tls");
-  return [...Map.groupBy(others, ({ reason }) => causeOf(reason)).values()].flatMap((same) => {
-    const [first] = same;
-    if (first === undefined) return [];
-    const names = [...new Set(same.map(({ id }) => id))].join(", ");
-    const keys = [...new Set(same.map(({ reason }) => keysIn(reason)))].join(", ");
-    const replace = `replace the files of ${keys} on the machine of ${names}: nodes apply them within seconds`;
-    const mend = certificateCure(first.reason) ?? replace;
-    const text = `${names}: ${first.reason}`;
-    const links = { states: same.map(({ id }) => trouble.certificate(machineOf(facts, id))) };
-    return [first.isRejected ? lastingError(SUBJECT, text, mend, links) : warning(SUBJECT, text, mend)];
-  });
-}
-
 /** From OpenSSL, Node.js and `tlsConcerns`. */
 const NOT_YET = /not.yet.valid|not valid before/i;
 
@@ -86,7 +55,7 @@ function byWhoseClock(reason: string): "theirs" | "ours" | null {
 }
 
 /** `isOurs`: most nodes disagree with the clock of this machine. */
-function refusedByClock({ id, reason }: RefusingNode, isOurs: boolean): Finding | null {
+function refusedByClock({ id, reason }: RefusingNode, isOurs: boolean): FindingLine | null {
   const clock = byWhoseClock(reason);
   if (clock === null) return null;
   const [owner, judge] = clock === "theirs" ? ["this machine", id] : [id, "this machine"];
@@ -113,7 +82,7 @@ const CURES: readonly { readonly reason: RegExp; readonly mend: (id: string) => 
   },
 ];
 
-function refused({ id, reason }: RefusingNode, machine: string): Finding {
+function refused({ id, reason }: RefusingNode, machine: string): FindingLine {
   const cure = CURES.find((one) => one.reason.test(reason));
   const look = `run hotspare doctor on the machine of ${id}: it names the file if that certificate is wrong. Otherwise compare tls.control.ca on both machines: each needs the CA of the other's certificate`;
   const text = `${id} and this machine reject one another: ${reason}`;

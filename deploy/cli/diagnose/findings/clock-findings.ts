@@ -1,31 +1,25 @@
 /** Checks whether clocks agree. No safety rule reads a clock, but signatures and people need them. Pure. */
 import { TIME_WINDOW_MS } from "../../../../shared/wire/transport/message-server.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
-import { passingError, orOk, trouble, underOne, warning, type Finding } from "./finding.ts";
+import {
+  passingError,
+  orOk,
+  trouble,
+  underOne,
+  warning,
+  setClockOf,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
 import { refusingBy } from "./trust.ts";
-import { setClockOf } from "../../../../proxy/status/findings/common-findings.ts";
+import { viewLines } from "./view-lines.ts";
 
 const SUBJECT = "clocks";
 
-export function clockFindings(facts: DoctorFacts): readonly Finding[] {
-  const { status } = facts;
-  const distrusted = [...status.hosts, ...status.proxies].flatMap(({ id, quarantined }) =>
-    quarantined === null || quarantined === undefined
-      ? []
-      : [
-          warning(SUBJECT, `${id} distrusts its clock: ${quarantined}`, setClockOf(`the machine of ${id}`), {
-            follows: [[trouble.clock(id), trouble.clocks]],
-          }),
-        ],
-  );
-  const text = "the nodes' clocks agree with that of this machine";
-  const found = [...apart(facts), ...distrusted];
-  // A common finding names two clocks that differ.
-  return status.clockDispute === null ? orOk(found, SUBJECT, text) : found;
-}
+export const clockFindings = (facts: DoctorFacts): readonly FindingLine[] =>
+  orOk([...apart(facts), ...viewLines(facts, SUBJECT)], SUBJECT, "the nodes' clocks agree with that of this machine");
 
 /** Compares with this machine's clock, which is the wrong one if it differs from most others. */
-function apart(facts: DoctorFacts): readonly Finding[] {
+function apart(facts: DoctorFacts): readonly FindingLine[] {
   const hosts = respondingHosts(facts).flatMap(({ host: { id }, clock }) => {
     const { offsetMs, errorMs } = clock ?? { offsetMs: 0, errorMs: 0 };
     const certainMs = Math.abs(offsetMs) - errorMs;

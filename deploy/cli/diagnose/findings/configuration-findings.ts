@@ -3,16 +3,25 @@ import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
-import { ok, trouble, warning, lastingError, type Finding } from "./finding.ts";
+import {
+  ok,
+  trouble,
+  warning,
+  lastingError,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
 import { oddCopy, writesOf } from "./odd-copy.ts";
+import { doctorView, viewLines } from "./view-lines.ts";
+import type { JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 
 const SUBJECT = "configuration";
 
-export function configurationFindings(facts: DoctorFacts): readonly Finding[] {
+export function configurationFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { config } = facts;
   return [
     ...copies(facts),
-    ...files(facts),
+    ...viewLines(facts, SUBJECT),
+    ...restarts(doctorView(facts)),
     ...machines(config),
     ...candidates(config),
     ...proxies(config),
@@ -21,7 +30,7 @@ export function configurationFindings(facts: DoctorFacts): readonly Finding[] {
   ];
 }
 
-function copies(facts: DoctorFacts): readonly Finding[] {
+function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;
   const hosts = respondingHosts(facts);
   const known = [
@@ -44,31 +53,22 @@ function copies(facts: DoctorFacts): readonly Finding[] {
   return [lastingError(SUBJECT, `${text}; ${odd.reason}`, odd.mend, links)];
 }
 
-function told({ config: { notify, heartbeat, copyOf, file } }: DoctorFacts): readonly Finding[] {
+function told({ config: { notify, heartbeat, copyOf, file } }: DoctorFacts): readonly FindingLine[] {
   if (notify.length > 0 || heartbeat !== null || copyOf !== null) return [];
   const text = "nobody would be told if something needed a person";
   return [warning(SUBJECT, text, `add notify to ${file}; see docs/notifications.md`)];
 }
 
-/** Checks the file with which a node would restart, in addition to its present configuration. */
-function files(facts: DoctorFacts): readonly Finding[] {
-  const nodes = [
-    ...respondingHosts(facts).map(({ host, report }) => ({ id: host.id, ...report })),
-    ...facts.status.proxies,
-  ];
-  return nodes.flatMap(({ id, configProblem = null, pendingRestart = [] }) => {
-    const restart = `${id} needs a restart for ${pendingRestart.join(", ")}`;
-    const found = pendingRestart.length === 0 ? [] : [warning(SUBJECT, restart, `restart ${id}`)];
-    if (configProblem === null) return found;
-    const text = `the configuration file of ${id} is not valid: ${configProblem}`;
-    return [lastingError(SUBJECT, text, "correct it: the node could not restart with it"), ...found];
-  });
-}
+/** A change that waits for a restart needs no person at once, so only the doctor names it. */
+const restarts = ({ hosts, proxies }: JudgedView): readonly FindingLine[] =>
+  [...hosts, ...proxies].flatMap(({ id, pendingRestart: keys = [] }) =>
+    keys.length === 0 ? [] : [warning(SUBJECT, `${id} needs a restart for ${keys.join(", ")}`, `restart ${id}`)],
+  );
 
 /** All loopback names mean the same machine. */
 const machineOf = (name: string): string => (isLoopback(name) ? "loopback" : name);
 
-function machines({ hosts, proxies }: Config): readonly Finding[] {
+function machines({ hosts, proxies }: Config): readonly FindingLine[] {
   const ofHosts = new Set(hosts.filter(({ candidate }) => candidate).map(({ control }) => machineOf(control.host)));
   const reached = proxies.map(({ gossip, advertise }) => (isWildcard(advertise) ? gossip : advertise));
   const ofProxies = new Set(reached.map(({ host }) => machineOf(host)));
@@ -83,21 +83,21 @@ function machines({ hosts, proxies }: Config): readonly Finding[] {
   ];
 }
 
-function candidates({ hosts }: Config): readonly Finding[] {
+function candidates({ hosts }: Config): readonly FindingLine[] {
   const able = hosts.filter(({ candidate }) => candidate).map(({ id }) => id);
   if (able.length > 1) return [];
   const mend = "add a host, or take candidate: false from one";
   return [warning(SUBJECT, `only ${able.join()} may serve: no other host can take over`, mend)];
 }
 
-function proxies({ proxies: all }: Config): readonly Finding[] {
+function proxies({ proxies: all }: Config): readonly FindingLine[] {
   if (all.length > 1) return [];
   const text =
     all.length === 0 ? "there is no proxy" : "there is one proxy: clients have no other entry, and it decides alone";
   return [warning(SUBJECT, text, "run three on three machines; see docs/install.md")];
 }
 
-function parking({ pools, takeover }: Config): readonly Finding[] {
+function parking({ pools, takeover }: Config): readonly FindingLine[] {
   const short = pools.filter(({ park }) => park.waitMs < takeover.timeoutMs);
   return short.map(({ id, park }) => {
     const [wait, timeout] = [formatDuration(park.waitMs), formatDuration(takeover.timeoutMs)];

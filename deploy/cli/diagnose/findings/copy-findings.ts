@@ -1,11 +1,11 @@
 /** Finds hosts that serve pools although they have lost their own copy of the state. Pure. */
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
-import { passingError, type Finding } from "./finding.ts";
+import { passingError, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 const SUBJECT = "data folders";
 
 /** A standby without its copy cannot take over, which is a finding about its pool. */
-export function copyFindings(facts: DoctorFacts): readonly Finding[] {
+export function copyFindings(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host, report }) => {
     const served = report.pools.filter(({ serving, alarm }) => serving && alarm !== null);
     const [first] = served;

@@ -10,7 +10,7 @@ import { diskFindings } from "./disk-findings.ts";
 import { explainedFindings, type ExplainedFinding } from "./explained-findings.ts";
 import type { VaultId } from "../../../../shared/ids.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
-import { passingError, warning, type Finding } from "./finding.ts";
+import { warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import { listenerFindings } from "./listener-findings.ts";
 import { poolFindings } from "./pool-findings.ts";
 import { portFindings } from "./port-findings.ts";
@@ -20,10 +20,10 @@ import { isUnheard } from "./trust.ts";
 import { memberFindings, vaultFindings } from "./vault-findings.ts";
 import { versionFindings } from "./version-findings.ts";
 import { visibilityFindings } from "./visibility-findings.ts";
-import { commonFindings } from "../../../../proxy/status/findings/common-findings.ts";
+import { otherViewLines } from "./view-lines.ts";
 
 /** Checks that need answers to signed messages. If nodes do not believe this machine, they would blame every node. */
-const SIGNED: ReadonlySet<(facts: DoctorFacts) => readonly Finding[]> = new Set([
+const SIGNED: ReadonlySet<(facts: DoctorFacts) => readonly FindingLine[]> = new Set([
   listenerFindings,
   copyFindings,
   serviceFindings,
@@ -44,14 +44,14 @@ const CHECKS = [
   diskFindings,
   visibilityFindings,
   backupFindings,
-  sharedWithProxies,
+  otherViewLines,
   copyFindings,
   serviceFindings,
   poolFindings,
 ] as const;
 
 /** Checks of the vault that this configuration names. */
-const OF_VAULT: ReadonlySet<(facts: DoctorFacts) => readonly Finding[]> = new Set([memberFindings, vaultFindings]);
+const OF_VAULT: ReadonlySet<(facts: DoctorFacts) => readonly FindingLine[]> = new Set([memberFindings, vaultFindings]);
 
 /** Returns errors first, and each cause before its consequences. */
 export function diagnose(facts: DoctorFacts): readonly ExplainedFinding[] {
@@ -61,13 +61,10 @@ export function diagnose(facts: DoctorFacts): readonly ExplainedFinding[] {
   return explainedFindings(hasVault ? found.map((one) => ({ ...one, text: knownVaultText(one.text) })) : found);
 }
 
-function sharedWithProxies({ status }: DoctorFacts): readonly Finding[] {
-  return commonFindings(status)
-    .flatMap(({ lines }) => lines)
-    .map(({ subject, text, mend, isError }) => (isError ? passingError : warning)(subject, text, mend));
-}
-
-function checked(facts: DoctorFacts, all: readonly ((facts: DoctorFacts) => readonly Finding[])[]): readonly Finding[] {
+function checked(
+  facts: DoctorFacts,
+  all: readonly ((facts: DoctorFacts) => readonly FindingLine[])[],
+): readonly FindingLine[] {
   const checks = isUnheard(facts) ? [...all.filter((check) => !SIGNED.has(check)), unasked] : all;
   return checks.flatMap((check) => check(facts));
 }
@@ -85,7 +82,7 @@ function otherVault(facts: DoctorFacts): VaultId | null {
 }
 
 /** They need nothing from the new vault yet, so that its state is no trouble of theirs. */
-function checkedElsewhere(facts: DoctorFacts, used: VaultId): readonly Finding[] {
+function checkedElsewhere(facts: DoctorFacts, used: VaultId): readonly FindingLine[] {
   const { config } = facts;
   const ofHosts = { ...facts, config: { ...config, vault: { ...config.vault, id: used } } };
   return checked(
@@ -94,7 +91,7 @@ function checkedElsewhere(facts: DoctorFacts, used: VaultId): readonly Finding[]
   );
 }
 
-const moving = ({ config }: DoctorFacts, used: VaultId): readonly Finding[] => [
+const moving = ({ config }: DoctorFacts, used: VaultId): readonly FindingLine[] => [
   warning(
     "vault",
     `all hosts run with the vault ${used}, and ${config.file} names another one, ${config.vault.id}`,
@@ -102,7 +99,7 @@ const moving = ({ config }: DoctorFacts, used: VaultId): readonly Finding[] => [
   ),
 ];
 
-const unasked = (): readonly Finding[] => [
+const unasked = (): readonly FindingLine[] => [
   warning(
     "listeners",
     "nodes and pools were not checked, because nodes accept no messages of this machine",

@@ -2,7 +2,7 @@
 import { formatBytes } from "../../terminal/format-bytes.ts";
 import { CURE } from "../../../../shared/vault/access-problem.ts";
 import type { DiskFacts, DoctorFacts, HostFacts } from "./facts.ts";
-import { passingError, trouble, type Finding } from "./finding.ts";
+import { passingError, trouble, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 /** The same as in the vault: with less, a host soon fails to apply or restore the state. */
 const MIN_BYTES = 64 * 1024 ** 2;
@@ -10,7 +10,7 @@ const MIN_BYTES = 64 * 1024 ** 2;
 export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
   disks.filter(({ freeBytes }) => freeBytes < MIN_BYTES);
 
-export const diskFindings = ({ disks, hosts }: DoctorFacts): readonly Finding[] => [
+export const diskFindings = ({ disks, hosts }: DoctorFacts): readonly FindingLine[] => [
   ...disks.flatMap(({ host, denied }) => {
     // Access lists, of which this command knows nothing, may give a host that works well more rights.
     if (denied === null || hosts.some((one) => one.host.id === host && isWell(one))) return [];

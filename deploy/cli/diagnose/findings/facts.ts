@@ -175,9 +175,5 @@ export const respondingHosts = ({
   hosts.flatMap((host) => (host.report === null ? [] : [{ ...host, report: host.report }]));
 
 /** What each of them reports of each pool. */
-export const reportedPools = (
-  facts: Pick<DoctorFacts, "hosts">,
-): readonly (PoolReport & { readonly host: string; readonly probe: HostReport["probe"] })[] =>
-  respondingHosts(facts).flatMap(({ host, report: { pools, probe } }) =>
-    pools.map((entry) => ({ ...entry, host: host.id, probe })),
-  );
+export const reportedPools = (facts: Pick<DoctorFacts, "hosts">): readonly (PoolReport & { readonly host: string })[] =>
+  respondingHosts(facts).flatMap(({ host, report: { pools } }) => pools.map((entry) => ({ ...entry, host: host.id })));

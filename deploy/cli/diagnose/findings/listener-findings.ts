@@ -2,12 +2,21 @@
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import type { DoctorFacts, HostFacts, MachineFacts, ProxyFacts, Refusal } from "./facts.ts";
 import { refusingBy } from "./trust.ts";
-import { passingError, ok, orOk, lastingError, trouble, underOne, type Finding, type Links } from "./finding.ts";
+import {
+  passingError,
+  ok,
+  orOk,
+  lastingError,
+  trouble,
+  underOne,
+  type FindingLine,
+  type Links,
+} from "../../../../proxy/status/findings/finding-line.ts";
 import { formatAddress, isLoopback, type Address } from "../../../../shared/net/address.ts";
 
 const SUBJECT = "listeners";
 
-export function listenerFindings(facts: DoctorFacts): readonly Finding[] {
+export function listenerFindings(facts: DoctorFacts): readonly FindingLine[] {
   const elsewhere = new Set(ELSEWHERE.flatMap((cause) => refusingBy(facts, cause)).map(({ id }) => id));
   const hosts = facts.hosts.map((one) => ({
     id: one.host.id,
@@ -37,7 +46,7 @@ const NO_NETWORK = /ENETUNREACH|ENETDOWN|EADDRNOTAVAIL/;
  * If no other machine answers, all of them may be gone, but this one is the likely cause, and the first to look at. Of two
  * machines nobody can tell which one it is.
  */
-function cutOff({ hosts, proxies, own, decisions, status }: DoctorFacts): readonly Finding[] {
+function cutOff({ hosts, proxies, own, decisions, status }: DoctorFacts): readonly FindingLine[] {
   const others = [
     ...hosts.map(({ host, ...found }) => ({ id: host.id, machine: host.control.host, ...found })),
     ...proxies.map(({ proxy, ...found }) => ({ id: proxy.id, machine: proxy.gossip.host, ...found })),
@@ -63,7 +72,7 @@ function cutOff({ hosts, proxies, own, decisions, status }: DoctorFacts): readon
 interface CheckedNode {
   readonly id: string;
   readonly isSilent: boolean;
-  readonly found: readonly Finding[];
+  readonly found: readonly FindingLine[];
 }
 
 interface Known {
@@ -73,7 +82,7 @@ interface Known {
 }
 
 /** A machine that is gone takes all its nodes with it, and is one finding. */
-function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known): readonly Finding[] {
+function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known): readonly FindingLine[] {
   const findings = ofNodes(nodes, known);
   const isGone = nodes.every(({ isSilent }) => isSilent) && findings.every(({ level }) => level === "error");
   if (!isGone || isLoopback(machine)) return findings;
@@ -98,7 +107,7 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
   );
 }
 
-function ofNodes(nodes: readonly CheckedNode[], { facts, elsewhere }: Known): readonly Finding[] {
+function ofNodes(nodes: readonly CheckedNode[], { facts, elsewhere }: Known): readonly FindingLine[] {
   return nodes.flatMap(({ id, found }) => {
     if (elsewhere.has(id)) return [];
     const excluded = exclusionReason(facts.decisions, id);
@@ -117,7 +126,7 @@ function refusalFinding(
   { cause, reason }: Refusal,
   { at, key, unreached }: { readonly at: string; readonly key: string; readonly unreached: string | null },
   { machine, own }: DoctorFacts,
-): Finding {
+): FindingLine {
   const links = { states: [trouble.node(id)] };
   switch (cause) {
     case "silent":
@@ -168,8 +177,8 @@ function late(
   id: string,
   { at, unit }: { readonly at: string; readonly unit: string },
   machine: MachineFacts | null,
-): Finding {
-  const found = (what: string, mend: string): Finding =>
+): FindingLine {
+  const found = (what: string, mend: string): FindingLine =>
     passingError(SUBJECT, `${id} accepts connections at ${at} and does not answer: ${what}`, mend, {
       states: [trouble.node(id)],
     });
@@ -195,7 +204,7 @@ function late(
   );
 }
 
-function hostFindings({ host, refusal, unreached }: HostFacts, facts: DoctorFacts): readonly Finding[] {
+function hostFindings({ host, refusal, unreached }: HostFacts, facts: DoctorFacts): readonly FindingLine[] {
   const { id, control, advertise } = host;
   if (refusal !== null)
     return [refusalFinding(id, refusal, { at: formatAddress(control), key: "control", unreached }, facts)];
@@ -203,7 +212,7 @@ function hostFindings({ host, refusal, unreached }: HostFacts, facts: DoctorFact
   return unreached === null ? [] : [blocked(id, advertise, unreached, { follows: [[trouble.vault]] })];
 }
 
-const blocked = (id: string, advertise: Address, unreached: string, links: Links = {}): Finding =>
+const blocked = (id: string, advertise: Address, unreached: string, links: Links = {}): FindingLine =>
   passingError(
     SUBJECT,
     `${id}: ${formatAddress(advertise)} (listen) accepts no connection: ${unreached}`,
@@ -213,7 +222,7 @@ const blocked = (id: string, advertise: Address, unreached: string, links: Links
 
 const FIREWALL = "check whether something blocks the port between the machines";
 
-function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorFacts): readonly Finding[] {
+function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorFacts): readonly FindingLine[] {
   const { own, status } = facts;
   const { id, gossip, advertise } = proxy;
   const refused =

@@ -1,22 +1,25 @@
 /** Checks what runs in each pool, such as its program and its jobs, and finds forgotten operators' decisions. Pure. */
-import { busyText } from "../../../../proxy/status/busy-workers.ts";
 import { hangProblemOf } from "../../../../shared/wire/eligibility.ts";
 import { maintenanceAt } from "../../../../shared/formats/revisions/decisions.ts";
-import { jobProblems, slowJobs, sumText, type JobReport } from "../../../../shared/wire/job-report.ts";
+import { slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
 import { failureText, programRemarks, slowStart } from "../../../../shared/wire/program-report.ts";
 import type { PoolReport } from "../../../../shared/wire/reports.ts";
-import { isVaultAway } from "../../../../shared/wire/vault-outage.ts";
-import { CHECK_FIRST } from "../../jobs/job-problems.ts";
 import { formatTime } from "../../terminal/format-time.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
-import { lastingError, ok, trouble, warning, type Finding } from "./finding.ts";
-import { PROGRAM_STARTS } from "./service-findings.ts";
+import {
+  lastingError,
+  ok,
+  trouble,
+  warning,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
+import { PROGRAM_STARTS } from "../../../../proxy/status/findings/pool-findings.ts";
 
 const SUBJECT = "pools";
 const STALLED_MS = 1000;
 const LONG_MS = 24 * 3_600_000;
 
-export function poolFindings(facts: DoctorFacts): readonly Finding[] {
+export function poolFindings(facts: DoctorFacts): readonly FindingLine[] {
   return [
     ...stalled(facts),
     ...failingWorkers(facts),
@@ -27,7 +30,7 @@ export function poolFindings(facts: DoctorFacts): readonly Finding[] {
   ];
 }
 
-function failingWorkers(facts: DoctorFacts): readonly Finding[] {
+function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
   return reportedPools(facts).flatMap(({ host, pool, workerProblem, program }) => {
     // What keeps a pool from being served comes first, and once.
     if (workerProblem === undefined || facts.status.pools.some(({ id, state }) => id === pool && state === "failing"))
@@ -41,7 +44,7 @@ function failingWorkers(facts: DoctorFacts): readonly Finding[] {
 }
 
 /** It has failed there before, and other hosts come first until it works again. */
-function failedPrograms(facts: DoctorFacts): readonly Finding[] {
+function failedPrograms(facts: DoctorFacts): readonly FindingLine[] {
   return reportedPools(facts).flatMap((entry) => {
     const { host, pool } = entry;
     const failure = failureText(entry, "there");
@@ -53,7 +56,7 @@ function failedPrograms(facts: DoctorFacts): readonly Finding[] {
 }
 
 /** What a server in another language does, and whether requests wait for its start. */
-function programs(facts: DoctorFacts): readonly Finding[] {
+function programs(facts: DoctorFacts): readonly FindingLine[] {
   return reportedPools(facts).flatMap(({ host, pool, serving, program, workerProblem }) => {
     // Another finding says why it does not run.
     if (!serving || program === undefined || (program.state !== "answers" && workerProblem !== undefined)) return [];
@@ -70,15 +73,13 @@ function programs(facts: DoctorFacts): readonly Finding[] {
   });
 }
 
-function jobs(facts: DoctorFacts): readonly Finding[] {
-  return reportedPools(facts).flatMap((entry) => {
-    const { pool, jobs: report } = entry;
+/** The findings of the view name jobs that wait. */
+function jobs(facts: DoctorFacts): readonly FindingLine[] {
+  return reportedPools(facts).flatMap(({ pool, jobs: report }) => {
     if (report === undefined) return [];
     const { failed, paused } = report;
     const failures = failed === 0 ? [] : [`${sumText(failed)} ${failed === 1 ? "job has" : "jobs have"} failed`];
     const found = [
-      // No worker can begin a job without its file or without the vault.
-      ...(entry.workerProblem !== undefined || isVaultAway(entry.probe) ? [] : waiting(report, facts.busy.get(pool))),
       ...slowJobs(report).map((text) => [text, SLOW] as const),
       ...failures.map((text) => [text, FAILED] as const),
       // A pause has no end of its own.
@@ -92,19 +93,8 @@ const SLOW = "look at it with hotspare jobs --list <name>, and stop it with --ca
 const FAILED =
   "hotspare jobs shows the last error of each name. Remove the cause, then run them with hotspare jobs --retry <name>, or delete them with --cancel-failed <name>";
 const PAUSED = "run hotspare jobs --resume <name> when they may begin again";
-const ALONE = "wait, or stop that one with hotspare jobs --cancel-running <name> if the others are urgent";
-const BUSY = `${CHECK_FIRST}. Then hotspare jobs shows what runs, and for how long. If it hangs, stop it with hotspare jobs --cancel-running <name>`;
-const UNKNOWN =
-  "run a version of the application that has these jobs. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";
 
-/** Never advises to delete jobs that only wait for a busy worker. */
-function waiting(report: JobReport, runs: string | undefined): readonly (readonly [text: string, mend: string])[] {
-  const busy = busyText(report, runs);
-  if (busy === null) return jobProblems(report).map((text) => [text, UNKNOWN]);
-  return [[busy, (report.alone ?? []).length > 0 ? ALONE : BUSY]];
-}
-
-function stalled(facts: DoctorFacts): readonly Finding[] {
+function stalled(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host, report }) => {
     const ageMs = report.mainTickAgeMs;
     // If the main thread hangs, its report on the other threads is as old as its last tick.
@@ -116,14 +106,14 @@ function stalled(facts: DoctorFacts): readonly Finding[] {
   });
 }
 
-function poolStalled(host: string, entry: PoolReport, advice: string): readonly Finding[] {
+function poolStalled(host: string, entry: PoolReport, advice: string): readonly FindingLine[] {
   const hang = hangProblemOf(entry, STALLED_MS);
   if (hang === null) return [];
   const states = [trouble.hung(host, entry.pool)];
   return [warning(SUBJECT, `pool ${entry.pool} on ${host}: ${hang}`, advice, { states })];
 }
 
-function leftAlone({ decisions, wallMs, config, status }: DoctorFacts): readonly Finding[] {
+function leftAlone({ decisions, wallMs, config, status }: DoctorFacts): readonly FindingLine[] {
   const maintenance = maintenanceAt(decisions, wallMs);
   const isInTheWay = status.pools.some(({ state }) => state === "waiting");
   const known = new Set([...config.hosts, ...config.proxies].map(({ id }) => id as string));

@@ -1,10 +1,10 @@
 /** Whether an outgoing connection may hold the port of a node of this machine just when that node starts. Pure. */
 import type { DoctorFacts } from "./facts.ts";
-import { warning, type Finding } from "./finding.ts";
+import { warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 const SUBJECT = "listeners";
 
-export function portFindings({ config, own, outgoingPorts: range }: DoctorFacts): readonly Finding[] {
+export function portFindings({ config, own, outgoingPorts: range }: DoctorFacts): readonly FindingLine[] {
   if (range === null) return [];
   const isAtRisk = (port: number): boolean =>
     port >= range.first && port <= range.last && !range.reserved.some(([from, to]) => port >= from && port <= to);

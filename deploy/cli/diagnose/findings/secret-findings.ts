@@ -1,11 +1,17 @@
 /** Checks the cluster's secret, in this machine's file and in the nodes. Pure. */
 import { respondingHosts, type DoctorFacts, type SecretFacts } from "./facts.ts";
-import { ok, trouble, warning, lastingError, type Finding } from "./finding.ts";
+import {
+  ok,
+  trouble,
+  warning,
+  lastingError,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
 import { refusingBy, secretHolder } from "./trust.ts";
 
 const SUBJECT = "secret";
 
-export function secretFindings(facts: DoctorFacts): readonly Finding[] {
+export function secretFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { source, trouble: reason, keys: count } = facts.secret;
   if (reason !== null) return [lastingError(SUBJECT, reason, mendOf(facts.secret), { states: [trouble.stranger] })];
   const others = refusingBy(facts, "secret").map(({ id }) => id);
@@ -19,7 +25,7 @@ export function secretFindings(facts: DoctorFacts): readonly Finding[] {
   return [warning(SUBJECT, `${names} accept more than one key: a rotation is not finished`, "hotspare secret rotate")];
 }
 
-function differing(facts: DoctorFacts, others: string): Finding {
+function differing(facts: DoctorFacts, others: string): FindingLine {
   const { source, isFile } = facts.secret;
   const holder = secretHolder(facts);
   const text = `this machine has another secret than ${others}`;

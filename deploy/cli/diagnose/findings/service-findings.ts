@@ -1,4 +1,4 @@
-/** Checks whether each pool is served, and whether another host could take it over. Pure. */
+/** Checks by the reports of the hosts themselves whether another one could take each pool over. Pure. */
 import { isKnownLag } from "../../../../proxy/status/day-history.ts";
 import type { PoolConfig } from "../../../../shared/config/settings/config.ts";
 import { exclusionReason, poolDecisions } from "../../../../shared/formats/revisions/decisions.ts";
@@ -9,22 +9,25 @@ import {
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
 import { ENTRY_FAILED, ineligibilityOf, maxLagMsOf, vaultProblemOf } from "../../../../shared/wire/eligibility.ts";
-import { replacesBusyHosts } from "../../../../shared/wire/release-name.ts";
 import { stuckAtOf } from "../../../../shared/wire/stranded.ts";
-import { isAsWanted } from "../../cluster/cluster-status.ts";
-import { onlyAtText } from "../../cluster/merged-view.ts";
-import type { PoolStatus } from "../../../../proxy/status/status-view.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import { vaultCure } from "./vault-findings.ts";
-import { lastingError, ok, orOk, passingError, trouble, underOne, warning, type Finding } from "./finding.ts";
+import {
+  ok,
+  orOk,
+  passingError,
+  trouble,
+  underOne,
+  warning,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
+import { viewLines } from "./view-lines.ts";
 
 const SUBJECT = "pools";
 /** More than the limit of a caught-up standby. */
 const FAR_BEHIND_MS = 3000;
 
-export const PROGRAM_STARTS = "correct that; the program then starts by itself";
-
-export function serviceFindings(facts: DoctorFacts): readonly Finding[] {
+export function serviceFindings(facts: DoctorFacts): readonly FindingLine[] {
   const pools = facts.config.pools.flatMap(
     (pool) =>
       wanted(pool, facts) ?? [
@@ -32,11 +35,11 @@ export function serviceFindings(facts: DoctorFacts): readonly Finding[] {
         ...orOk(successors(pool, facts), SUBJECT, `pool ${pool.id}: another host can take it over`),
       ],
   );
-  return [...behind(facts), ...fenced(facts), ...pools, ...unservedElsewhere(facts), ...stranded(facts)];
+  return [...behind(facts), ...fenced(facts), ...viewLines(facts, SUBJECT), ...pools, ...stranded(facts)];
 }
 
 /** One finding for all pools in which a host was deposed: a single command enrols it in all of them. */
-function fenced(facts: DoctorFacts): readonly Finding[] {
+function fenced(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host: { id }, report }) => {
     const pools = report.pools.flatMap(({ pool, unfit }) => (FENCED.test(unfit ?? "") ? [pool] : []));
     if (pools.length < 2) return [];
@@ -46,7 +49,7 @@ function fenced(facts: DoctorFacts): readonly Finding[] {
 }
 
 /** Somebody put an old copy of the vault back, or the share lost its last writes. */
-function behind(facts: DoctorFacts): readonly Finding[] {
+function behind(facts: DoctorFacts): readonly FindingLine[] {
   const ahead = reportedPools(facts).filter(({ alarm }) => isBehind(alarm));
   if (ahead.length === 0) return [];
   const pools = [...new Set(ahead.map(({ pool }) => pool))];
@@ -62,7 +65,7 @@ function behind(facts: DoctorFacts): readonly Finding[] {
 }
 
 /** Returns findings for a pool that operators exported or that one host serves alone; `null`: neither. */
-function wanted(pool: PoolConfig, facts: DoctorFacts): readonly Finding[] | null {
+function wanted(pool: PoolConfig, facts: DoctorFacts): readonly FindingLine[] | null {
   const { id } = pool;
   const decided = poolDecisions(facts.decisions);
   const [exported, alone] = [exportEntry(decided, id), soleHostOf(decided, id)];
@@ -72,14 +75,8 @@ function wanted(pool: PoolConfig, facts: DoctorFacts): readonly Finding[] | null
   return [...served(pool, facts), warning(SUBJECT, text, `run hotspare pool add ${id} to give it its failover back`)];
 }
 
-/** Pools that this machine's configuration lacks, and that clients of another proxy may use. */
-const unservedElsewhere = (facts: DoctorFacts): readonly Finding[] =>
-  facts.status.pools
-    .filter((pool) => !isAsWanted(pool) && !facts.config.pools.some(({ id }) => id === pool.id))
-    .flatMap((pool) => served(pool, facts));
-
 /** The journal has all acknowledged writes, but no other host can apply them. */
-const stranded = (facts: DoctorFacts): readonly Finding[] =>
+const stranded = (facts: DoctorFacts): readonly FindingLine[] =>
   reportedPools(facts).flatMap(({ host, pool, stranded: hosts = [] }) =>
     hosts.map((other) =>
       passingError(
@@ -90,72 +87,15 @@ const stranded = (facts: DoctorFacts): readonly Finding[] =>
     ),
   );
 
-function served({ id }: Pick<PoolStatus, "id">, { status }: DoctorFacts): readonly Finding[] {
+/** The findings of the view name the pools that are not served. */
+function served({ id }: PoolConfig, { status }: DoctorFacts): readonly FindingLine[] {
   const pool = status.pools.find((one) => one.id === id);
-  if (pool?.state === "failing") {
-    const advice = `${PROGRAM_STARTS}. The log of ${pool.primary} has its output`;
-    const states = { states: [trouble.program(id)] };
-    return [lastingError(SUBJECT, `pool ${id} is not served: ${pool.trouble}`, advice, states)];
-  }
-  if (pool?.state === "serving") {
-    const reason = pool.trouble ?? null;
-    const text = `pool ${id}: proxies vote to depose ${pool.primary}: ${reason}`;
-    return reason === null
-      ? [ok(SUBJECT, `pool ${id}: ${pool.primary} serves it in epoch ${pool.epoch}`)]
-      : [warning(SUBJECT, text, "check hotspare status and the log of that proxy")];
-  }
-  if (pool?.state === "read-only") return [refusing(pool)];
-  if (pool?.state === "taking-over") {
-    const what = pool.trouble === null || pool.trouble === undefined ? "" : `: ${pool.trouble}`;
-    const impatient = status.proxies.filter(({ version }) => replacesBusyHosts(version)).map((proxy) => proxy.id);
-    const advice =
-      impatient.length > 0 && status.maintenance === null
-        ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`
-        : "wait: it serves when that is done. Every other host would have to begin it anew";
-    return [passingError(SUBJECT, `pool ${id} is being taken over${what}`, advice)];
-  }
-  const text = `pool ${id} is not served: its state is ${pool?.state ?? "unknown"}`;
-  const onlyAt = pool === undefined ? null : onlyAtText(pool);
-  if (onlyAt !== null) {
-    const advice = "copy the right configuration to all machines; hotspare config diff shows what differs";
-    return [lastingError(SUBJECT, `${text}: ${onlyAt}`, advice, { follows: [[trouble.configuration]] })];
-  }
-  if (typeof pool?.awaits === "string") {
-    const others =
-      pool.able?.length === 0
-        ? "No other host can take over now: correct that on one of them if it is gone for good"
-        : `If it is gone for good, hotspare failover --pool ${id} lets another host take over at once; no acknowledged write is lost`;
-    // A host that runs needs no start: its address is blocked, or it and the proxies reject one another.
-    const { health, reason } = status.hosts.find((host) => host.id === pool.awaits) ?? {};
-    const runs = reason === "data-unreachable" || (health === "suspect" && reason === "rejected");
-    const first = runs
-      ? `${pool.awaits} runs: correct what keeps the proxies from using it`
-      : `start ${pool.awaits}, or see its log`;
-    const advice = `${first}. ${others}`;
-    const follows = [[...(runs ? [trouble.node(pool.awaits)] : []), trouble.maintenance]];
-    return [passingError(SUBJECT, `pool ${id} is not served: ${pool.trouble}`, advice, { follows })];
-  }
-  const causes = [trouble.network, trouble.behind(id), trouble.vault, ...unwritablePrimary(pool), trouble.heirless(id)];
-  return [
-    passingError(
-      SUBJECT,
-      text,
-      `run hotspare failover --pool ${id} --dry-run to see which host could serve it; see docs/monitoring.md, No primary`,
-      { follows: [[...causes, trouble.maintenance]] },
-    ),
-  ];
-}
-
-const unwritablePrimary = (pool: PoolStatus | undefined): readonly string[] =>
-  typeof pool?.primary === "string" ? [trouble.unwritable(pool.primary)] : [];
-
-function refusing(pool: PoolStatus): Finding {
-  const isFull = (pool.trouble ?? "").includes("HS_VAULT_FULL");
-  const advice = isFull
-    ? "free some space in the vault; hosts then accept writes again by themselves"
-    : "see docs/monitoring.md, Writes refused";
-  const follows = [isFull ? [trouble.full] : unwritablePrimary(pool)];
-  return passingError(SUBJECT, `pool ${pool.id}: ${pool.trouble}`, advice, { follows });
+  if (pool?.state !== "serving") return [];
+  const reason = pool.trouble ?? null;
+  const text = `pool ${id}: proxies vote to depose ${pool.primary}: ${reason}`;
+  return reason === null
+    ? [ok(SUBJECT, `pool ${id}: ${pool.primary} serves it in epoch ${pool.epoch}`)]
+    : [warning(SUBJECT, text, "check hotspare status and the log of that proxy")];
 }
 
 interface Behind {
@@ -165,7 +105,7 @@ interface Behind {
   readonly lagMs: number;
 }
 
-function successors({ id }: PoolConfig, facts: DoctorFacts): readonly Finding[] {
+function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLine[] {
   const { config, decisions } = facts;
   const rules = { pool: id, vaultId: config.vault.id, hangMs: config.health.hangMs };
   const serving = new Set<string>();
@@ -202,7 +142,7 @@ function successors({ id }: PoolConfig, facts: DoctorFacts): readonly Finding[] 
 }
 
 /** One finding for all hosts that lack the same. */
-function alike(pool: string, others: readonly Behind[], facts: DoctorFacts): readonly Finding[] {
+function alike(pool: string, others: readonly Behind[], facts: DoctorFacts): readonly FindingLine[] {
   const unable = others.filter(({ unfit, alarm }) => unfit !== null || alarm !== null);
   const reasonOf = ({ unfit, alarm }: Behind): string => (alarm ?? unfit ?? "").replace(PAUSED, "");
   return [...Map.groupBy(unable, reasonOf)].flatMap(([reason, hosts]) => {
@@ -214,7 +154,7 @@ function alike(pool: string, others: readonly Behind[], facts: DoctorFacts): rea
   });
 }
 
-function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFacts): Finding {
+function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFacts): FindingLine {
   const links = {
     states: [trouble.unable(host, pool)],
     follows: [[trouble.disk(host), trouble.unwritable(host), trouble.hung(host, pool), trouble.fenced(host)]],
@@ -263,7 +203,7 @@ function cureOf(unfit: string, facts: DoctorFacts): string {
 
 export const isBehind = (alarm: string | null): boolean => alarm?.startsWith("HS_VAULT_BEHIND") === true;
 
-function lagging(pool: string, { host, unfit, alarm, lagMs }: Behind, farMs: number): readonly Finding[] {
+function lagging(pool: string, { host, unfit, alarm, lagMs }: Behind, farMs: number): readonly FindingLine[] {
   if (unfit !== null || alarm !== null || lagMs <= farMs) return [];
   const behind = isKnownLag(lagMs)
     ? `has been lagging behind the journal for ${Math.round(lagMs / 1000)} s`

@@ -1,5 +1,5 @@
 /** Checks the vault from this machine: the right one, writable, enough space, with checkpoints and a complete journal. Pure. */
-import { fullMembers, membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
+import { membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
 import { MAJORITY } from "../../../../shared/vault/members/register.ts";
 import type { UnconfiguredPool } from "../../../../host/vault/unconfigured-pools.ts";
 import { isBucket } from "../../../../shared/vault/bucket-url.ts";
@@ -10,7 +10,16 @@ import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { formatBytes } from "../../terminal/format-bytes.ts";
 import { awayText, unconfiguredAdvice, unconfiguredText } from "../../vault-reader/unconfigured-text.ts";
 import { respondingHosts, type DoctorFacts, type PoolFileFacts, type VaultFacts } from "./facts.ts";
-import { passingError, ok, orOk, trouble, warning, lastingError, type Finding } from "./finding.ts";
+import {
+  passingError,
+  ok,
+  orOk,
+  trouble,
+  warning,
+  lastingError,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
+import { viewLines } from "./view-lines.ts";
 
 type Seen = Extract<VaultFacts, { seen: true }>;
 
@@ -24,7 +33,7 @@ const OVERLAP_MS = 10_000;
 /** Well above the cache time of a network file system. */
 const NETWORK_CLEAN_DELAY_MS = 3_600_000;
 
-export function vaultFindings(facts: DoctorFacts): readonly Finding[] {
+export function vaultFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { vault } = facts;
   const votes = facts.members.filter(({ state }) => state === "votes").length;
   // `memberFindings` says why.
@@ -46,7 +55,7 @@ export function vaultFindings(facts: DoctorFacts): readonly Finding[] {
 }
 
 /** Pools without data are one finding, so that the others can be seen among them. */
-function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly Finding[] {
+function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly FindingLine[] {
   const idle = vault.unconfigured.filter(({ hasData }) => !hasData);
   const isOne = idle.length > 1 && isFolder(facts.config.vault.directory);
   const single = isOne ? vault.unconfigured.filter(({ hasData }) => hasData) : vault.unconfigured;
@@ -62,7 +71,7 @@ function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly Finding[] 
  * It is an error if clients may get an empty pool instead, as after a change of the id: their data looks lost. After an
  * import the operator has replaced pools on purpose, and the old id would undo that.
  */
-function unconfigured(lost: UnconfiguredPool, { pools }: Seen, { status, config }: DoctorFacts): Finding {
+function unconfigured(lost: UnconfiguredPool, { pools }: Seen, { status, config }: DoctorFacts): FindingLine {
   const place = config.vault.directory;
   const text = unconfiguredText(lost);
   const stateOf = (pool: string): string | undefined => status.pools.find(({ id }) => id === pool)?.state;
@@ -93,20 +102,20 @@ function isNewer(
 }
 
 /** A slow share is no error: hosts read their journal record by record as it grows. */
-function unread({ pools }: Seen, { config }: DoctorFacts): readonly Finding[] {
+function unread({ pools }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
   const late = config.pools.map(({ id }) => id).filter((id) => !pools.some(({ pool }) => pool === id));
   if (late.length === 0) return [];
   const text = `the journal of ${late.join(", ")} was not checked, because the vault answers slowly`;
   return [warning(SUBJECT, text, "run hotspare vault verify, which has no time limit")];
 }
 
-function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }>, facts: DoctorFacts): Finding {
+function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }>, facts: DoctorFacts): FindingLine {
   const { config, own } = facts;
   const links = {
     states: [...[...own].map(trouble.unmounted), ...(isWritten(facts) ? [] : [trouble.vault])],
     follows: [[trouble.network]],
   };
-  const lasting = (mend: string): Finding => lastingError(SUBJECT, reason, mend, links);
+  const lasting = (mend: string): FindingLine => lastingError(SUBJECT, reason, mend, links);
   if (config.vault.id === null)
     return lasting(
       `check that the share is mounted at ${directory}, then run hotspare init: it writes the id of the vault there`,
@@ -127,7 +136,7 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
 /** Whether a host can still write to the vault, so that only this machine has lost it. */
 const isWritten = (facts: DoctorFacts): boolean => respondingHosts(facts).some(({ report }) => report.probe.ok);
 
-function fitness({ unfit, directory }: Seen, { own }: DoctorFacts): readonly Finding[] {
+function fitness({ unfit, directory }: Seen, { own }: DoctorFacts): readonly FindingLine[] {
   if (unfit === null) return [];
   const [problem = "", command] = unfit.split(CURE);
   const mend = unfit.includes("EROFS")
@@ -138,7 +147,7 @@ function fitness({ unfit, directory }: Seen, { own }: DoctorFacts): readonly Fin
   return [passingError(SUBJECT, `${directory}: ${problem}`, mend, { states: [...own].map(trouble.unmounted) })];
 }
 
-function mountFindings(mount: FileSystem, { config }: DoctorFacts): readonly Finding[] {
+function mountFindings(mount: FileSystem, { config }: DoctorFacts): readonly FindingLine[] {
   const { type, options, mountPoint } = mount;
   const found = MOUNTS.filter(({ types, option }) => types.test(type) && options.some((one) => option.test(one)));
   const risks = found.map(({ text, mend }) => warning("mount", text, mend));
@@ -186,7 +195,7 @@ const MOUNTS: readonly {
   },
 ];
 
-function space({ space: { freeBytes, freeInodes } }: Seen, { config }: DoctorFacts): readonly Finding[] {
+function space({ space: { freeBytes, freeInodes } }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
   const inodes = Number.isFinite(freeInodes) ? `, ${freeInodes} inodes` : "";
   const text = `${formatBytes(freeBytes)}${inodes} free`;
   if (freeBytes < MIN_BYTES || freeInodes < MIN_INODES)
@@ -206,7 +215,7 @@ function space({ space: { freeBytes, freeInodes } }: Seen, { config }: DoctorFac
 function poolFindings(
   { pool, checkpointMs, recordsSince, broken }: PoolFileFacts,
   { config, wallMs }: DoctorFacts,
-): readonly Finding[] {
+): readonly FindingLine[] {
   const found =
     broken === null
       ? []
@@ -223,17 +232,8 @@ const poolText = ({ pool, recordsSince, checkpointMs }: PoolFileFacts): string =
   `pool ${pool}: its journal is complete; ${recordsSince} records ${checkpointMs === null ? "and no checkpoint yet" : "since the newest checkpoint"}`;
 
 /** Whether all members vote, if the vault lies on the disks of three machines. */
-export function memberFindings({ members }: DoctorFacts): readonly Finding[] {
-  if (members.length === 0) return [];
-  const { text, mend } = membersRemark(members);
-  if (mend === null) return [ok("members", text)];
-  const votes = members.filter(({ state }) => state === "votes").length;
-  const isUnknown = strangersHere(members).length > 0;
-  const follows = [isUnknown ? [trouble.stranger, trouble.network] : [trouble.network]];
-  return votes < MAJORITY
-    ? [passingError("members", text, mend, { states: isUnknown ? [] : [trouble.vault], follows })]
-    : [warning("members", text, mend, { follows, states: fullMembers(members).map(trouble.disk) })];
-}
+export const memberFindings = (facts: DoctorFacts): readonly FindingLine[] =>
+  facts.members.length === 0 ? [] : orOk(viewLines(facts, "members"), "members", membersRemark(facts.members).text);
 
 /**
  * Returns what brings a vault back that hosts cannot reach: its share, or the members on whose disks it lies. @param ofShare

@@ -1,13 +1,14 @@
 /** Checks whether all nodes run the same program version on the same Node.js version. Pure. */
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
-import { orOk, warning, type Finding } from "./finding.ts";
+import { orOk, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
+import { viewLines } from "./view-lines.ts";
 
 interface KnownVersion {
   readonly id: string;
   readonly version: string;
 }
 
-export function versionFindings(facts: DoctorFacts): readonly Finding[] {
+export function versionFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { status, version, runtime } = facts;
   const hosts = respondingHosts(facts);
   const programs = [
@@ -17,14 +18,9 @@ export function versionFindings(facts: DoctorFacts): readonly Finding[] {
   const runtimes = hosts.flatMap(({ host, report }) =>
     report.node === undefined ? [] : [{ id: host.id, version: report.node }],
   );
-  const common = [...status.hosts, ...status.proxies].flatMap(({ id, protocol }) =>
-    protocol === null || protocol === undefined
-      ? []
-      : [warning("versions", `${id} ${protocol}`, "upgrade the older one")],
-  );
   return orOk(
     [
-      ...common,
+      ...viewLines(facts, "versions"),
       ...differing("hotspare", { id: "this command", version }, programs, "finish the upgrade, node by node"),
       ...differing("Node.js", { id: "this command", version: runtime }, runtimes, "use the same one on all hosts"),
     ],
@@ -33,7 +29,12 @@ export function versionFindings(facts: DoctorFacts): readonly Finding[] {
   );
 }
 
-function differing(what: string, own: KnownVersion, known: readonly KnownVersion[], mend: string): readonly Finding[] {
+function differing(
+  what: string,
+  own: KnownVersion,
+  known: readonly KnownVersion[],
+  mend: string,
+): readonly FindingLine[] {
   const all = [...known, own];
   const versions = [...new Set(all.map(({ version }) => version))].toSorted();
   if (versions.length === 1) return [];

@@ -1,7 +1,15 @@
 /** Checks whether all hosts use the same vault, and how soon this machine sees the writes of each. Pure. */
 import { CURE } from "../../../../shared/vault/access-problem.ts";
 import { respondingHosts, type DoctorFacts, type StatusFileFacts } from "./facts.ts";
-import { passingError, ok, trouble, underOne, warning, lastingError, type Finding } from "./finding.ts";
+import {
+  passingError,
+  ok,
+  trouble,
+  underOne,
+  warning,
+  lastingError,
+  type FindingLine,
+} from "../../../../proxy/status/findings/finding-line.ts";
 import { vaultCure } from "./vault-findings.ts";
 
 const SUBJECT = "hosts and vault";
@@ -9,7 +17,7 @@ const SUBJECT = "hosts and vault";
 const LATE_MS = 2000;
 const SLOW_MS = 250;
 
-export function visibilityFindings(facts: DoctorFacts): readonly Finding[] {
+export function visibilityFindings(facts: DoctorFacts): readonly FindingLine[] {
   const hosts = respondingHosts(facts);
   const [away, others] = [hosts.filter(isAway(facts)), hosts.filter((host) => !isAway(facts)(host))];
   return [
@@ -27,7 +35,7 @@ const isAway =
     (config.vault.id === null || vaultId === config.vault.id) && (!probe.ok || probe.ageMs > config.health.storageMs);
 
 /** One finding for all hosts that cannot write: they share the vault. */
-function withoutVault(away: readonly Responding[], isEach: boolean, facts: DoctorFacts): readonly Finding[] {
+function withoutVault(away: readonly Responding[], isEach: boolean, facts: DoctorFacts): readonly FindingLine[] {
   const findings = away.map(({ host: { id }, report: { probe } }) =>
     passingError(
       SUBJECT,
@@ -47,12 +55,12 @@ function withoutVault(away: readonly Responding[], isEach: boolean, facts: Docto
   return underOne(passingError(SUBJECT, text, advice, isEach ? { states: [trouble.vault] } : {}), findings);
 }
 
-const duplicateOf = ({ report: { duplicate = null } }: Responding): readonly Finding[] =>
+const duplicateOf = ({ report: { duplicate = null } }: Responding): readonly FindingLine[] =>
   duplicate === null
     ? []
     : [passingError(SUBJECT, duplicate, "stop one of the two, or add it under an id of its own (hotspare invite)")];
 
-function ownReport({ host, report }: Responding, { config }: DoctorFacts): readonly Finding[] {
+function ownReport({ host, report }: Responding, { config }: DoctorFacts): readonly FindingLine[] {
   const { id } = host;
   const { latencyMs } = report.probe;
   if (config.vault.id !== null && report.vaultId !== config.vault.id)
@@ -71,7 +79,7 @@ function ownReport({ host, report }: Responding, { config }: DoctorFacts): reado
 }
 
 /** A host that cannot write at all has its own finding. */
-function visibleFromHere({ host, report }: Responding, { vault }: DoctorFacts): readonly Finding[] {
+function visibleFromHere({ host, report }: Responding, { vault }: DoctorFacts): readonly FindingLine[] {
   if (!vault.seen || !report.probe.ok) return [];
   return hintFindings(
     host.id,
@@ -79,7 +87,7 @@ function visibleFromHere({ host, report }: Responding, { vault }: DoctorFacts): 
   );
 }
 
-function hintFindings(id: string, hint: StatusFileFacts | undefined): readonly Finding[] {
+function hintFindings(id: string, hint: StatusFileFacts | undefined): readonly FindingLine[] {
   if (hint?.moves === false && hint.isPresent === true) {
     const text = `${id} has written to this vault before, but no write has appeared for some seconds`;
     const mend = `look for a full disk and a high load on the machine of ${id}; on a share also for a cache that is never refreshed`;

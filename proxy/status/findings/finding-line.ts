@@ -1,5 +1,5 @@
-/** One result of the doctor, and how to fix the problem. */
-export interface Finding extends Links {
+/** A finding in a terminal: one result of the doctor, and how to fix the problem. */
+export interface FindingLine extends Links {
   readonly level: "ok" | "warning" | "error";
   /** The checked subject, in a word or two. */
   readonly subject: string;
@@ -57,7 +57,7 @@ export const trouble = {
   configuration: "the copies of the configuration differ",
 } as const;
 
-export const ok = (subject: string, text: string): Finding => ({
+export const ok = (subject: string, text: string): FindingLine => ({
   level: "ok",
   subject,
   text,
@@ -65,7 +65,7 @@ export const ok = (subject: string, text: string): Finding => ({
   stays: false,
 });
 
-export const warning = (subject: string, text: string, mend: string, links: Links = {}): Finding => ({
+export const warning = (subject: string, text: string, mend: string, links: Links = {}): FindingLine => ({
   level: "warning",
   subject,
   text,
@@ -75,7 +75,7 @@ export const warning = (subject: string, text: string, mend: string, links: Link
 });
 
 /** An error that may pass by itself, or when a node is started. */
-export const passingError = (subject: string, text: string, mend: string, links: Links = {}): Finding => ({
+export const passingError = (subject: string, text: string, mend: string, links: Links = {}): FindingLine => ({
   level: "error",
   subject,
   text,
@@ -85,20 +85,23 @@ export const passingError = (subject: string, text: string, mend: string, links:
 });
 
 /** An error that stays until somebody changes something. */
-export const lastingError = (subject: string, text: string, mend: string, links: Links = {}): Finding => ({
+export const lastingError = (subject: string, text: string, mend: string, links: Links = {}): FindingLine => ({
   ...passingError(subject, text, mend, links),
   stays: true,
 });
 
 /** Returns `findings`, or one that all is well if there are none. */
-export const orOk = (findings: readonly Finding[], subject: string, text: string): readonly Finding[] =>
+export const orOk = (findings: readonly FindingLine[], subject: string, text: string): readonly FindingLine[] =>
   findings.length > 0 ? findings : [ok(subject, text)];
 
 /** Puts one finding before several that have the same cause. It follows from whatever explains all of them. */
-export function underOne(lead: Finding, findings: readonly Finding[]): readonly Finding[] {
+export function underOne(lead: FindingLine, findings: readonly FindingLine[]): readonly FindingLine[] {
   if (findings.length < 2) return findings;
   const states = [lead.text, ...(lead.states ?? [])];
   const follows = findings.flatMap((one) => one.follows ?? [[]]);
   const level = findings.some((one) => one.level === "error") ? "error" : lead.level;
   return [{ ...lead, level, states, follows }, ...findings.map((one) => ({ ...one, follows: [[lead.text]] }))];
 }
+
+export const setClockOf = (machine: string): string =>
+  `set the clock of ${machine} and enable NTP there: timedatectl, chronyc tracking`;

@@ -1,6 +1,6 @@
 /** Joins what several proxies say of the floating addresses. Pure. */
-import { bareIp } from "../../../shared/net/floating-ip.ts";
-import type { AddressStatus, View } from "../../../proxy/status/status-view.ts";
+import { bareIp } from "../../shared/net/floating-ip.ts";
+import type { AddressStatus } from "./status-view.ts";
 
 export interface ClusterAddress extends Omit<AddressStatus, "problem" | "rival" | "rivalProxy"> {
   /** Proxies that say that they have it. Several do not hear one another. */
@@ -31,13 +31,19 @@ export function rivalText({ proxy, hardware, other }: AddressRival): string {
   return `another machine uses it besides ${proxy}, ${which}`;
 }
 
+/** What one proxy says. */
+interface Told {
+  readonly self?: string;
+  readonly addresses?: readonly AddressStatus[];
+}
+
 /**
  * A proxy that no other can relieve still counts as the holder when its machine has lost the address, so the problem of
  * a machine refutes what anybody says of its proxy.
  *
  * @param chosen the view of the cluster that is shown; @param views all that answered, this one included.
  */
-export function clusterAddresses(chosen: View, views: readonly View[]): readonly ClusterAddress[] {
+export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly ClusterAddress[] {
   return (chosen.addresses ?? []).map(({ ip, on, pool, holder: named }) => {
     const told = views.flatMap(({ self = "", addresses = [] }) =>
       addresses.filter((address) => address.ip === ip).map((found) => ({ proxy: self, ...found })),

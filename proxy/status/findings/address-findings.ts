@@ -1,0 +1,79 @@
+/** A floating address that no proxy has, one that a machine could not take over, and one that is used twice. Pure. */
+import { addressAdvice, rivalAdvice } from "../address-advice.ts";
+import { rivalText, type AddressRival, type ClusterAddress } from "../address-view.ts";
+import { bad, sentence, step, warn, type Finding, type Step } from "./finding.ts";
+import { passingError, warning, type FindingLine } from "./finding-line.ts";
+import type { JudgedView } from "./judged-view.ts";
+
+const SUBJECT = "addresses";
+const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
+
+export const addressFindings = ({ addresses, proxies }: JudgedView): readonly Finding[] =>
+  addresses.flatMap((address) => [
+    ...disputed(address),
+    ...address.rivals.map((rival) => usedTwice(address, rival)),
+    ...(address.holder === null ? [unheld(address, proxies)] : unable(address)),
+  ]);
+
+/** Only a command can see this, because it asks several proxies. */
+function disputed({ ip, holder, claimants, doubted }: ClusterAddress): readonly Finding[] {
+  if (holder === null || (claimants.length < 2 && doubted.length === 0)) return [];
+  const text =
+    claimants.length > 1
+      ? `several proxies have ${ip} at the same time, because they do not hear one another: ${claimants.join(", ")}`
+      : `${holder} has ${ip}, but ${doubted.join(", ")} sees another holder`;
+  const finding = warn(`The proxies disagree about ${ip}.`, sentence(text), stepOf(LET_BEATS_PASS, ""));
+  return [{ ...finding, lines: [warning(SUBJECT, text, LET_BEATS_PASS)] }];
+}
+
+function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {
+  const { proxy, hardware, other } = rival;
+  const machine = other === undefined ? `with the hardware address ${hardware}` : `of ${other}`;
+  const advice = rivalAdvice(ip, other);
+  const finding = warn(
+    `Another machine uses ${ip}, too.`,
+    `${proxy} has the address, but some clients may reach the machine ${machine}.`,
+    stepOf(advice, "An address must belong to one machine alone."),
+  );
+  const text = `clients of ${ip} may reach the wrong machine: ${rivalText(rival)}`;
+  return { ...finding, lines: [warning(SUBJECT, text, advice)] };
+}
+
+const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
+  problems.map(({ proxy, reason }) => {
+    const advice = addressAdvice({ ip, on, proxy, reason });
+    const why = `This machine cannot have it: ${reason}.`;
+    const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ip} over: ${reason}`, advice);
+    return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, reason)), lines: [line] };
+  });
+
+/** The machines that cannot have the address are a part of this finding. */
+function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Finding {
+  const causes = unable(address);
+  const finding = bad(
+    `No proxy has the address ${address.ip}.`,
+    `Clients do not reach the cluster there. ${causes[0]?.detail ?? ""}`,
+    ...causes.flatMap(({ steps }) => steps),
+  );
+  return { ...finding, lines: [unheldLine(address, proxies), ...causes.flatMap(({ lines = [] }) => lines)] };
+}
+
+function unheldLine({ ip, able, problems }: ClusterAddress, proxies: JudgedView["proxies"]): FindingLine {
+  const said = new Set([...able, ...problems.map(({ proxy }) => proxy)]);
+  const silent = proxies.map(({ id }) => id).filter((id) => !said.has(id));
+  if (silent.length > 0) {
+    const text = `it is not known which proxy has ${ip}: none that answers, and there is no answer from ${silent.join(", ")}`;
+    return passingError(SUBJECT, text, "run hotspare doctor on the machines of the silent proxies, too");
+  }
+  const mend =
+    problems.length > 0
+      ? `repair one of the machines that could not take ${ip} over, as described there`
+      : "start a proxy, and its helper: systemctl start hotspare-addresses@<proxy>";
+  return passingError(SUBJECT, `no proxy has ${ip}, so clients do not reach the cluster there`, mend);
+}
+
+/** Takes the command from the end of the advice. */
+function stepOf(advice: string, because: string): Step {
+  const [, order = advice, command = null] = /^(.*): (systemctl .*)$/.exec(advice) ?? [];
+  return step(sentence(order), because, command);
+}

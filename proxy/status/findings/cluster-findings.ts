@@ -1,0 +1,53 @@
+/** Findings about the cluster as a whole. No table has a row for them, so `hotspare status` prints them first. Pure. */
+import { backupText, LATE_BACKUP_CURE } from "../backup-status.ts";
+import { copyText, RESTING, RESUME } from "../copy-text.ts";
+import { namesOf, sentence, step, warn, withEvents, type Finding } from "./finding.ts";
+import { passingError, setClockOf, warning } from "./finding-line.ts";
+import type { JudgedView } from "./judged-view.ts";
+
+type Whole = Pick<JudgedView, "backups" | "clockDispute" | "untold" | "self" | "copyOf">;
+
+/** Returns the worst first. */
+export const clusterFindings = (view: Whole): readonly Finding[] =>
+  [lateBackups, clockDispute, untold, resting].flatMap((check) => check(view) ?? []);
+
+function lateBackups({ backups = [] }: Whole): Finding | null {
+  const late = backups.filter(({ isLate }) => isLate);
+  if (late.length === 0) return null;
+  const headline = `A backup of ${namesOf(late.map(({ pool: id }) => ({ id })))} is late.`;
+  const texts = late.map(backupText);
+  return {
+    ...warn(headline, `${texts.join("; ")}.`, step(sentence(LATE_BACKUP_CURE), "", "hotspare doctor")),
+    lines: texts.map((text) => passingError("backup", text, LATE_BACKUP_CURE)),
+  };
+}
+
+/** Blames no node, because it is unknown whose clock is wrong. */
+function clockDispute({ clockDispute: text = null }: Whole): Finding | null {
+  if (text === null) return null;
+  const same = step("Let all machines take their time from the same source.", "", "timedatectl");
+  return {
+    ...withEvents(warn("Two clocks differ.", `${text}.`, same)),
+    lines: [warning("clocks", text, setClockOf("the one that is wrong"))],
+  };
+}
+
+function untold({ untold: texts = [], self = "a proxy" }: Whole): Finding | null {
+  if (texts.length === 0) return null;
+  const test = step(`Try it on the machine of ${self}.`, "", "hotspare notify --test");
+  const mend = `run ${test.command} on the machines of the proxies`;
+  return {
+    ...warn("People could not be told.", `${texts.join("; ")}.`, test),
+    lines: texts.map((text) => warning("configuration", `people could not be told: ${text}`, mend)),
+  };
+}
+
+function resting({ copyOf = null }: Whole): Finding | null {
+  if (copyOf === null) return null;
+  const resume = step("Let them begin when they may write to customers.", "", RESUME);
+  const text = `${copyText(copyOf)} until ${RESUME}`;
+  return {
+    ...warn(`This cluster is a copy of ${copyOf}.`, `Its ${RESTING}.`, resume),
+    lines: [warning("configuration", text, `run ${RESUME} when they may begin`)],
+  };
+}

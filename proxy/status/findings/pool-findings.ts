@@ -1,0 +1,189 @@
+/** Pools that are not served, accept no writes, or have no other host. Pure. */
+import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
+import { lastingError, passingError, trouble, type FindingLine } from "./finding-line.ts";
+import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
+import type { HostStatus, PoolStatus } from "../status-view.ts";
+import { hostsBack, isOffline } from "./silent-findings.ts";
+import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
+
+const SUBJECT = "pools";
+
+export const PROGRAM_STARTS = "correct that; the program then starts by itself";
+
+export function vaultAway({ pools, hosts, members }: JudgedView): readonly Finding[] {
+  const all = pools.filter(({ state }) => state === "vault-unavailable");
+  const [away] = all;
+  if (away === undefined) return [];
+  const effect =
+    "Writes fail, at once or after a wait. If hosts cannot read it either, so do reads, except those that accept the state of one host.";
+  const look =
+    members.length > 0
+      ? step(
+          "Look at the members of the vault.",
+          "Hosts must reach two of them that vote and have room.",
+          "hotspare doctor",
+        )
+      : step(
+          "Look at the share.",
+          "It must be mounted on the hosts, have free space, and let them write. They go on by themselves then.",
+          "hotspare doctor",
+        );
+  const room = members.length === 0 && away.trouble?.includes("The vault is full") === true ? [ROOM_IN_SHARE] : [];
+  const lines = all.map((pool) => unservedLine(pool, hosts));
+  return [{ ...bad("The vault cannot be written.", `${effect} ${firstSentence(away.trouble)}`, ...room, look), lines }];
+}
+
+const ROOM_IN_SHARE = step(
+  "Make room on the disk of the shared folder.",
+  "Delete nothing in that folder itself: it has all your data. On the machine of a host, this names the folder:",
+  "hotspare doctor",
+);
+
+export function refusingWrites({ pools }: JudgedView): readonly Finding[] {
+  const refusing = pools.filter(({ state }) => state === "read-only");
+  if (refusing.length === 0) return [];
+  const order = "Make room in the vault, or let the hosts write to it.";
+  const finding = bad(
+    `${namesOf(refusing)} ${refusing.length === 1 ? "accepts" : "accept"} no writes.`,
+    `Reads go on. ${firstSentence(refusing[0]?.trouble)}`,
+    step(order, "Writes go on by themselves then.", "hotspare doctor"),
+  );
+  return [{ ...finding, lines: refusing.map(refusingLine) }];
+}
+
+function refusingLine(pool: PoolStatus): FindingLine {
+  const isFull = (pool.trouble ?? "").includes("HS_VAULT_FULL");
+  const advice = isFull
+    ? "free some space in the vault; hosts then accept writes again by themselves"
+    : "see docs/monitoring.md, Writes refused";
+  const follows = [isFull ? [trouble.full] : unwritablePrimary(pool)];
+  return passingError(SUBJECT, `pool ${pool.id}: ${pool.trouble}`, advice, { follows });
+}
+
+export function failing({ pools }: JudgedView): readonly Finding[] {
+  const correct = step("Correct that.", "The program then starts by itself.", "hotspare doctor");
+  return pools
+    .filter(({ state }) => state === "failing")
+    .map(({ id, primary, trouble: why }) => {
+      const advice = `${PROGRAM_STARTS}. The log of ${primary} has its output`;
+      const line = lastingError(SUBJECT, `pool ${id} is not served: ${why}`, advice, { states: [trouble.program(id)] });
+      return { ...bad(`The program of ${id} does not run.`, `Its requests fail. ${why}`, correct), lines: [line] };
+    });
+}
+
+/** The rest of an error's text is advice for the machine where it occurred. */
+const firstSentence = (text: string | null | undefined): string =>
+  text ? `${text.split(/\. (?=[A-Z])/, 1)[0]?.replace(/\.$/, "") ?? ""}.` : "";
+
+/** Any state but these counts as waiting, also one that a command does not know. */
+const OTHER_STATES: ReadonlySet<string> = new Set([
+  "serving",
+  "failing",
+  "read-only",
+  "vault-unavailable",
+  "taking-over",
+]);
+
+export function unserved(
+  { pools, hosts, maintenance: present = null }: JudgedView,
+  around: Around,
+): readonly Finding[] {
+  const waiting = pools.filter((pool) => isActive(pool) && !OTHER_STATES.has(pool.state));
+  if (waiting.length === 0) return [];
+  const left = hosts.filter((host) => !isSilent(host) && !isOffline(host)).length;
+  const all = waiting.length === pools.filter(isActive).length;
+  const awaited =
+    waiting.flatMap(({ id, awaits = null }) =>
+      awaits === null ? [] : [`${id} waits for ${awaits}, which served it last. `],
+    )[0] ?? "";
+  const isVaultOld = hosts.some(({ alarms }) => alarms.some((text) => text.includes("HS_VAULT_BEHIND")));
+  const saved = isVaultOld
+    ? "The vault is older than the data of the hosts, and lacks acknowledged writes. Keep the data folders of all hosts."
+    : "No acknowledged write is lost.";
+  const finding = bad(
+    all ? "No host serves." : `${namesOf(waiting)} ${waiting.length === 1 ? "is" : "are"} not served.`,
+    `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
+    ...(isVaultOld ? [NEWEST_VAULT] : []),
+    ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
+    ...hostsBack(hosts, around),
+    step("See why no host takes over.", "It names what each one lacks.", "hotspare doctor"),
+  );
+  return [{ ...finding, lines: waiting.map((pool) => unservedLine(pool, hosts)) }];
+}
+
+const NEWEST_VAULT = step(
+  "Put the newest vault back.",
+  "If it is lost, docs/troubleshooting.md says how to go on.",
+  "hotspare doctor",
+);
+
+/** During a maintenance no host takes over by itself, although one could. */
+const endMaintenance = ([first]: readonly PoolStatus[]): readonly Step[] => [
+  step("End the maintenance.", `It keeps ${first?.next} from taking over.`, "hotspare maintenance off"),
+  step("Or let one host take over, and keep the maintenance.", "", `hotspare failover --pool ${first?.id}`),
+];
+
+function unservedLine(pool: PoolStatus, hosts: readonly HostStatus[]): FindingLine {
+  const { id, state, awaits = null } = pool;
+  const text = `pool ${id} is not served: its state is ${state}`;
+  const onlyAt = onlyAtText(pool);
+  if (onlyAt !== null) {
+    const advice = "copy the right configuration to all machines; hotspare config diff shows what differs";
+    return lastingError(SUBJECT, `${text}: ${onlyAt}`, advice, { follows: [[trouble.configuration]] });
+  }
+  if (awaits !== null) return awaitingLine(pool, awaits, hosts);
+  const causes = [trouble.network, trouble.behind(id), trouble.vault, ...unwritablePrimary(pool), trouble.heirless(id)];
+  const advice = `run hotspare failover --pool ${id} --dry-run to see which host could serve it; see docs/monitoring.md, No primary`;
+  return passingError(SUBJECT, text, advice, { follows: [[...causes, trouble.maintenance]] });
+}
+
+function awaitingLine(pool: PoolStatus, awaits: string, hosts: readonly HostStatus[]): FindingLine {
+  const others =
+    pool.able?.length === 0
+      ? "No other host can take over now: correct that on one of them if it is gone for good"
+      : `If it is gone for good, hotspare failover --pool ${pool.id} lets another host take over at once; no acknowledged write is lost`;
+  // A host that runs needs no start: its address is blocked, or it and the proxies reject one another.
+  const { health, reason } = hosts.find(({ id }) => id === awaits) ?? {};
+  const runs = reason === "data-unreachable" || (health === "suspect" && reason === "rejected");
+  const first = runs
+    ? `${awaits} runs: correct what keeps the proxies from using it`
+    : `start ${awaits}, or see its log`;
+  const follows = [[...(runs ? [trouble.node(awaits)] : []), trouble.maintenance]];
+  return passingError(SUBJECT, `pool ${pool.id} is not served: ${pool.trouble}`, `${first}. ${others}`, { follows });
+}
+
+const unwritablePrimary = ({ primary }: PoolStatus): readonly string[] =>
+  primary === null ? [] : [trouble.unwritable(primary)];
+
+/** Returns a remark on a pool that some proxies lack; `null`: all that are known have it. */
+export const onlyAtText = ({ onlyAt = [] }: PoolStatus): string | null =>
+  onlyAt.length === 0 ? null : `only ${onlyAt.join(", ")} ${onlyAt.length === 1 ? "has" : "have"} it`;
+
+export function takingOver({ pools, proxies, maintenance = null }: JudgedView): readonly Finding[] {
+  const moving = pools.filter(({ state }) => state === "taking-over");
+  if (moving.length === 0) return [];
+  const impatient = proxies.filter(({ version = null }) => replacesBusyHosts(version)).map(({ id }) => id);
+  const advice =
+    impatient.length > 0 && maintenance === null
+      ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`
+      : "wait: it serves when that is done. Every other host would have to begin it anew";
+  const lines = moving.map(({ id, trouble: what = null }) =>
+    passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice),
+  );
+  const detail = "Requests wait meanwhile. There is nothing for you to do.";
+  return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps: [], lines }];
+}
+
+/** The doctor asks the hosts themselves what each one lacks, so that it also knows when no proxy answers. */
+export function withoutSuccessor({ pools, hosts }: JudgedView, around: Around): readonly Finding[] {
+  const lone = pools.filter(({ state, next, alone }) => state === "serving" && next === null && alone === null);
+  if (lone.length === 0 || hosts.length < 2) return [];
+  return [
+    warn(
+      `${namesOf(lone)} ${lone.length === 1 ? "is" : "are"} served, but no other host could take over.`,
+      "If the primary failed now, requests would wait until a host is back.",
+      ...hostsBack(hosts, around),
+      step("See what the other hosts lack.", "", `hotspare simulate --kill ${lone[0]?.primary ?? ""}`),
+    ),
+  ];
+}

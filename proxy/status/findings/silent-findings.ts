@@ -1,0 +1,89 @@
+/** Nodes that do not answer the proxy. The doctor asks each node itself. Pure. */
+import { namesOf, step, warn, type Finding, type Step } from "./finding.ts";
+import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
+import type { HostStatus, ProxyNodeStatus } from "../status-view.ts";
+import { makeRoom } from "./node-findings.ts";
+
+export function silentHosts({ hosts, pools }: JudgedView, around: Around): readonly Finding[] {
+  const silent = hosts.filter(isSilent);
+  // While a pool waits, the steps for it name these hosts.
+  if (silent.length === 0 || pools.some(({ state }) => state === "waiting")) return [];
+  const served = pools.filter(isActive).every(({ state }) => state === "serving");
+  return [
+    warn(
+      `${namesOf(silent)} ${silent.length === 1 ? "does" : "do"} not answer${served ? "; everything is served" : ""}.`,
+      "The cluster has one host less for the next failure.",
+      ...startSilent(hosts, around),
+    ),
+  ];
+}
+
+export function silentProxies(
+  { proxies, self = "this machine" }: JudgedView,
+  { startCommand }: Around,
+): readonly Finding[] {
+  const unheard = proxies.filter(
+    ({ health, offline = null }) => offline === null && (health === "down" || health === "suspect"),
+  );
+  const [refusing, silent] = [unheard.filter(isRefusing), unheard.filter((proxy) => !isRefusing(proxy))];
+  const refused = refusing.length === 0 ? [] : [refusedBy(refusing, self)];
+  if (silent.length === 0) return refused;
+  return [
+    ...refused,
+    warn(
+      `${namesOf(silent)} ${silent.length === 1 ? "does" : "do"} not answer.`,
+      `Clients that use it get no connection.${isMinority(proxies) ? " Takeovers take some seconds longer, because a standby has to vote in its place." : ""}`,
+      ...silent.map(({ id }) => step(`Start ${id}.`, "On its machine:", startCommand("proxy", id))),
+    ),
+  ];
+}
+
+const isRefusing = ({ reason = null }: ProxyNodeStatus): boolean => reason !== null;
+
+/** They run and serve clients. If several refuse this proxy, the cause is here. */
+function refusedBy(proxies: JudgedView["proxies"], self: string): Finding {
+  const [first] = proxies;
+  const where = proxies.length > 1 ? ` The cause is probably on the machine of ${self}.` : "";
+  const compare = step("Compare the secret and the certificates of these machines.", "", "hotspare doctor");
+  const headline = `${namesOf(proxies)} ${proxies.length === 1 ? "rejects" : "reject"} the messages of ${self}.`;
+  return warn(headline, `${first?.reason}.${where} Clients are served meanwhile.`, compare);
+}
+
+const isMinority = (proxies: JudgedView["proxies"]): boolean => {
+  const voting = proxies.filter(({ offline = null }) => offline === null);
+  return voting.filter(({ health }) => health === "up").length * 2 <= voting.length;
+};
+
+/** Returns how to get back the hosts that are silent or offline. */
+export const hostsBack = (hosts: readonly HostStatus[], around: Around): readonly Step[] => [
+  ...startSilent(hosts, around),
+  ...hosts.filter(isOffline).map(bringBack),
+];
+
+const startSilent = (hosts: readonly HostStatus[], around: Around): readonly Step[] =>
+  hosts.filter(isSilent).flatMap((host) => [...makeRoom(host.id, host.alarms), startHost(host, around)]);
+
+export const isOffline = ({ offline = null }: HostStatus): boolean => offline !== null;
+
+const bringBack = ({ id, offline }: HostStatus): Step =>
+  step(`Bring ${id} back online.`, `It takes no part: ${offline}`, `hotspare node online ${id}`);
+
+const startHost = ({ id, reason, version }: HostStatus, { startCommand }: Around): Step =>
+  reason === "data-unreachable"
+    ? step(
+        `Let the proxies reach ${id}.`,
+        "It runs, but they cannot connect to its address for requests. A firewall may be in the way.",
+        "hotspare doctor",
+      )
+    : step(
+        version === null ? `Start ${id}.` : `Start ${id} again.`,
+        whyStart({ reason, version }),
+        startCommand("host", id),
+      );
+
+/** A host that this proxy never heard of has no version. */
+function whyStart({ reason, version }: Pick<HostStatus, "reason" | "version">): string {
+  if (version === null) return "It has never answered this proxy. On its machine:";
+  if (reason === "missed") return "It does not answer at all: look for its machine and its network first. Then, on it:";
+  return "Its machine answers, its process has ended. A supervisor may start it by itself. Otherwise, on it:";
+}
