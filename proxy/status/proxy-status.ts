@@ -245,7 +245,9 @@ function hostStatus(health: HostHealth, source: StatusSource): ProxyStatus["host
   const isDown = verdict.type === "down";
   const isKnown = isCurrent(health, source);
   const { pools = [], duplicate } = report?.body ?? {};
-  const own = reportedHost({ pools, duplicate: isDown ? null : duplicate }, vault, rules.settings.hangMs);
+  // Its alarms may tell why it is down, but its work has ended.
+  const lasting = isDown ? { pools: pools.map(({ work: _, ...pool }) => pool) } : { pools, duplicate };
+  const own = reportedHost(lasting, vault, rules.settings.hangMs);
   return {
     id,
     ...own,

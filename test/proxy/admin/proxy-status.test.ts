@@ -171,3 +171,12 @@ function metricsOf(status: ProxyStatus): Promise<string> {
   proxyMetrics({ register, status: () => status, state: () => ({ own, seen: new Map() }) });
   return register.metrics();
 }
+
+test("the status says nothing more of a host's work when that host is dead", () => {
+  const work = { what: "runs schema entry orders", forMs: 40_000 };
+  const world = new World().atWork().heard(B, report(B, { work }));
+  const alarms = (): unknown => statusAt(world).hosts.find(({ id }) => id === B)?.alarms;
+  expect(alarms()).toEqual(["main: it runs schema entry orders for 40 s"]);
+  world.dead(B);
+  expect(alarms()).toEqual([]);
+});
