@@ -77,7 +77,9 @@ test("changed rows get their former values, if that is wanted, and one that chan
   const undo = ["undo", "--at", before, "--same-rows", "line,orders", "--yes"];
   expect(await nodes.command(...undo)).toMatch(/nothing|0 rows|changed/);
   expect(await state(nodes)).not.toEqual(right);
-  expect(await nodes.command(...undo, "--changed")).toMatch(/5 rows are back/);
+  expect(await nodes.command(...undo, "--changed", "price")).toMatch(/3 rows are back/);
+  expect(await state(nodes)).toMatchObject({ orders: [{ customer: "x1" }, { customer: "x2" }] });
+  expect(await nodes.command(...undo, "--changed", "all")).toMatch(/2 rows are back/);
   expect(await state(nodes)).toEqual(right);
 });
 

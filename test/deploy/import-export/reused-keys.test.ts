@@ -54,7 +54,13 @@ class Shop {
     this.printed = "";
     const context = { print: (text: string) => void (this.printed += `${text}\n`) } as CommandContext;
     await undo(
-      { db, leftAlone: [], canSkipTriggers: true, write: async (...all) => (meanwhile(), putBack(db, ...all)) },
+      {
+        db,
+        leftAlone: [],
+        canSkipTriggers: true,
+        mayHaveOrphans: true,
+        write: async (...all) => (meanwhile(), putBack(db, ...all)),
+      },
       { yes: true, ...choices },
       context,
     );
@@ -227,4 +233,109 @@ test("a repeated undo knows the orders that are back, after the program has work
   shop.db.exec("update orders set status = 'sent', currency = 'USD', country = 'US' where id > 10000");
   await shop.undo({ renumber: "orders,lines" });
   expect(shop.orders).toEqual(ALL);
+});
+
+const KEYS = [
+  "integer primary key",
+  "integer primary key autoincrement",
+  "text primary key default (hex(randomblob(8)))",
+];
+
+test.each(KEYS)("undo gives old orders to customers who have returned, with `id %s`", async (key) => {
+  const shop = new Shop(`create table people (id ${key}, mail unique collate nocase, since);
+    create table orders (id integer primary key, person references people, what)`);
+  let count = 0;
+  const order = (mail: string, what: string): void => {
+    shop.db.prepare("insert or ignore into people (mail, since) values (?, ?)").run(mail, (count += 1));
+    shop.db.prepare("insert into orders (person, what) select id, ? from people where mail = ?").run(what, mail);
+  };
+  for (const mail of ["ann", "bob", "cy"]) order(mail, "old");
+  shop.remember();
+  shop.db.exec("delete from orders; delete from people");
+  for (const mail of ["BOB", "ann", "dora"]) order(mail, "new");
+  const renumber = "people,orders";
+  await expect(shop.undo({ renumber })).rejects.toThrow(/people have the same mail as 2 deleted.*--merge people/);
+  const all = "select lower(mail) || ' ' || what from orders join people on people.id = person order by 1";
+  for (let runs = 0; runs < 2; runs += 1) {
+    await shop.undo({ renumber, merge: "people" });
+    const found = shop.db.prepare(all).all().flatMap(Object.values);
+    expect(found).toEqual(["ann new", "ann old", "bob new", "bob old", "cy old", "dora new"]);
+  }
+});
+
+test.each(Object.entries(LINES))(
+  "undo moves lines that outlived their order, if they have %s as their key",
+  async (_, lines) => {
+    const shop = new Shop(`${ORDERS}; ${lines}`);
+    shop.order("ann", "piano");
+    shop.order("bob", "sofa");
+    shop.remember();
+    shop.db.exec("pragma foreign_keys = off; delete from orders");
+    shop.order("dora", "pen");
+    await expect(shop.undo({ renumber: "orders" })).rejects.toThrow("never deleted, add --same-rows lines");
+    for (let runs = 0; runs < 2; runs += 1) {
+      await shop.undo({ renumber: "orders", sameRows: "lines" });
+      expect(shop.orders).toEqual(["ann: piano", "bob: sofa", "dora: pen"]);
+    }
+  },
+);
+
+test("undo does not take a newer line for an old one that differs only in its order", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["numbers of their own"]}`);
+  shop.order("ann", "piano");
+  shop.order("bob", "sofa");
+  shop.remember();
+  shop.db.exec("delete from lines");
+  shop.order("dora", "piano");
+  await shop.undo({ renumber: "lines" });
+  expect(shop.orders).toEqual(["ann: piano", "bob: sofa", "dora: piano"]);
+});
+
+test("a repeated undo knows rows to which a later undo has given other numbers again", async () => {
+  const shop = afterMistake(LINES["numbers of their own"]);
+  await shop.undo({ renumber: "orders,lines" });
+  shop.db.exec("update lines set id = id + 1000000");
+  await shop.undo({ renumber: "orders,lines" });
+  expect(shop.orders).toEqual(ALL);
+});
+
+test("undo takes a wrong UPDATE back without the payments that came after it", async () => {
+  const shop = new Shop("create table orders (id integer primary key, mail unique, total, status default 'new')");
+  shop.db.exec("insert into orders (mail, total) values ('a', 3), ('b', 4), ('c', 5)");
+  shop.remember();
+  shop.db.exec("update orders set total = 0; update orders set status = 'paid' where id = 3");
+  const asked = "orders.total in 3 rows, orders.status in 1 rows. Name the columns of the mistake";
+  await expect(shop.undo({ changed: true })).rejects.toThrow(asked);
+  await expect(shop.undo({ changed: "totl" })).rejects.toThrow("no table has a column totl");
+  await shop.undo({ changed: "Orders.total" });
+  const found = shop.db.prepare("select total || status from orders").all().flatMap(Object.values);
+  expect(found).toEqual(["3new", "4new", "5paid"]);
+});
+
+test("undo gives each order its own customer and line, whoever returns", async () => {
+  const mails = fc.array(fc.constantFrom("ann", "bob", "cy", "di", "ed", "flo"), { maxLength: 12 });
+  const history = fc.record({ key: fc.constantFrom(...KEYS), before: mails, after: mails });
+  await fc.assert(
+    fc.asyncProperty(history, async ({ key, before, after }) => {
+      const shop = new Shop(`create table people (id ${key}, mail unique);
+        create table orders (id integer primary key, person references people on delete cascade, at); ${LINES["numbers of their own"]}`);
+      const made: string[] = [];
+      const order = (mail: string): void => {
+        const at = made.push(`${mail} ${made.length + 1}`);
+        shop.db.exec(`insert or ignore into people (mail) values ('${mail}');
+          insert into orders (person, at) select id, ${at} from people where mail = '${mail}';
+          insert into lines (o, product) values (last_insert_rowid(), ${at})`);
+      };
+      for (const mail of before) order(mail);
+      shop.remember();
+      shop.db.exec("delete from people");
+      for (const mail of after) order(mail);
+      const all = `select mail || ' ' || product from people join orders on people.id = person join lines on o = orders.id order by at`;
+      for (let runs = 0; runs < 2; runs += 1) {
+        await shop.undo({ renumber: "people,orders,lines", merge: "people" });
+        expect(shop.db.prepare(all).all().flatMap(Object.values)).toEqual(made);
+      }
+    }),
+    { seed: 1, numRuns: 100 },
+  );
 });

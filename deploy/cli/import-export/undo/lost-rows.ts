@@ -14,6 +14,8 @@ export interface LostRows {
   readonly changed: number;
   /** The table itself is gone. */
   readonly isDropped: boolean;
+  /** Only changes of these columns count. Default: of all. */
+  readonly columns?: readonly string[];
 }
 
 /** The present state, as far as the command can read it, and the way to change it. */
@@ -22,6 +24,8 @@ export interface Present {
   /** Tables that the command never changes, in small letters. */
   readonly leftAlone: readonly string[];
   readonly canSkipTriggers: boolean;
+  /** A program that has not turned foreign keys on leaves the lines of an order that it deletes. */
+  readonly mayHaveOrphans: boolean;
   /** Returns how many rows came back. */
   readonly write: (look: Look, how: Writing) => Promise<number>;
 }
@@ -65,10 +69,16 @@ export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null)
       };
     const shape = shapeOf(db, name);
     const deleted = count(db, `select count(*) from past.${quoteName(name)} p where ${isMissing(shape)}`);
-    const kept = `select count(*) from past.${quoteName(name)} p join main.${quoteName(name)} m on ${sameKey(shape)}`;
-    const changed = count(db, `${kept} where (${differs(shape)}) and not (${isMissing(shape)})`);
-    return { table: name, deleted, changed, isDropped: false };
+    return { table: name, deleted, changed: countChanged(db, shape, shape.columns), isDropped: false };
   });
+}
+
+/** Returns how many rows have another value in one of these columns. */
+export function countChanged(db: DatabaseSync, shape: Shape, columns: readonly string[]): number {
+  if (columns.length === 0) return 0;
+  const name = quoteName(shape.name);
+  const kept = `select count(*) from past.${name} p join main.${name} m on ${sameKey(shape)}`;
+  return count(db, `${kept} where (${differs({ columns })}) and not (${isMissing(shape)})`);
 }
 
 /** Returns the name as the earlier state spells it. @throws {HotspareError} HS_USAGE if it has no such table */
@@ -85,19 +95,19 @@ export function pastTable(db: DatabaseSync, name: string): string {
  */
 export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withChanges: boolean): number {
   let back = 0;
-  for (const { table, isDropped } of lost) {
+  for (const { table, isDropped, columns } of lost) {
     const others = isDropped ? createAgain(db, table) : [];
     const shape = shapeOf(db, table);
     const names = (shape.isNumbered ? shape.columns : [...new Set([...shape.key, ...shape.columns])])
       .map(quoteName)
       .join(", ");
-    const missing = `select ${names} from past.${quoteName(table)} p where ${missingIn(db, shape, withChanges)}`;
+    const missing = `select ${names} from past.${quoteName(table)} p where ${missingIn(db, shape, withChanges && columns === undefined)}`;
     back += changesOf(db, `insert or ignore into main.${quoteName(table)} (${names}) ${missing}`);
     for (const sql of others) db.exec(sql);
-    const values = shape.columns.filter((column) => !shape.key.includes(column));
+    const values = (columns ?? shape.columns).filter((column) => !shape.key.includes(column));
     if (!withChanges || values.length === 0) continue;
     const set = values.map((column) => `${quoteName(column)} = p.${quoteName(column)}`).join(", ");
-    const changed = `${sameKey(shape)} and (${differs(shape)})`;
+    const changed = `${sameKey(shape)} and (${differs({ columns: values })})`;
     back += changesOf(
       db,
       `update or ignore main.${quoteName(table)} as m set ${set} from past.${quoteName(table)} p where ${changed}`,
@@ -182,11 +192,11 @@ export const tablesOf = (db: DatabaseSync, schema: string): readonly string[] =>
     .all(schema)
     .map(({ name }) => String(name));
 
-const count = (db: DatabaseSync, sql: string): number => Number(Object.values(db.prepare(sql).get() ?? {})[0]);
+export const count = (db: DatabaseSync, sql: string): number => Number(Object.values(db.prepare(sql).get() ?? {})[0]);
 const changesOf = (db: DatabaseSync, sql: string): number => Number(db.prepare(sql).run().changes);
 export const sameKey = ({ key }: Shape): string =>
   key.map((column) => `m.${quoteName(column)} is p.${quoteName(column)}`).join(" and ");
-export const differs = ({ columns }: Shape): string =>
+export const differs = ({ columns }: Pick<Shape, "columns">): string =>
   columns.map((column) => `m.${quoteName(column)} is not p.${quoteName(column)}`).join(" or ");
 
 /** Returns a condition for the rows that come back. */

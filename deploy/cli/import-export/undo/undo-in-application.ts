@@ -60,6 +60,7 @@ export async function openApplication(
     db,
     leftAlone: tablesLeftAlone(db),
     canSkipTriggers: false,
+    mayHaveOrphans: false,
     write: async (look, { withChanges }) =>
       await withClient(config, context, async (client) => {
         let back = 0;
@@ -101,9 +102,11 @@ function* statements(db: DatabaseSync, lost: readonly LostRows[], withChanges: b
     db,
     lost.map(({ table }) => table),
   ).map((table) => shapeOf(db, table));
-  for (const shape of tables) yield* insertions(db, shape, withChanges);
+  const columnsOf = ({ name }: Shape): LostRows["columns"] => lost.find(({ table }) => table === name)?.columns;
+  for (const shape of tables) yield* insertions(db, shape, withChanges && columnsOf(shape) === undefined);
   yield* formerValues(db, lost, withChanges);
-  if (withChanges) for (const shape of tables) yield* updates(db, shape);
+  if (withChanges)
+    for (const shape of tables) yield* updates(db, { ...shape, columns: columnsOf(shape) ?? shape.columns });
 }
 
 function* insertions(db: DatabaseSync, shape: Shape, withChanges: boolean): Generator<Query> {

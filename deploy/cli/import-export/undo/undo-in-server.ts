@@ -33,7 +33,7 @@ export function openServer(
     await requirePrimaryHere(pool, config, context);
     return putBack(db, look, how);
   };
-  return { db, leftAlone: [], canSkipTriggers: true, write };
+  return { db, leftAlone: [], canSkipTriggers: true, mayHaveOrphans: true, write };
 }
 
 /** Only the primary's server has the present data, and only its host publishes what is written there. @throws {HotspareError} HS_USAGE */

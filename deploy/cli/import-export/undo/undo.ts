@@ -8,7 +8,6 @@ import type { Config } from "../../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
 import { choosePool } from "../../cluster/choose-pool.ts";
 import { readNames } from "../../cluster/operation.ts";
-import { commandLine } from "../../terminal/command-line.ts";
 import { safeText } from "../../terminal/safe-text.ts";
 import {
   configuredCommand,
@@ -21,7 +20,8 @@ import { confirm, type YesOption } from "../../terminal/confirm.ts";
 import { plainTable } from "../../terminal/plain-table.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
-import { findTriggerWrites, type TriggerWrite } from "./insert-triggers.ts";
+import { ALL_COLUMNS, columnQuestion, onlyColumns } from "./changed-columns.ts";
+import { findTriggerWrites } from "./insert-triggers.ts";
 import {
   findLostRows,
   tablesOf,
@@ -33,7 +33,9 @@ import {
 } from "./lost-rows.ts";
 import { printNearby } from "../restore.ts";
 import { restoreState, type StateChoice } from "../restore-state.ts";
-import { findReusedKeys, PastNumbers, type ReusedKeys } from "./reused-keys.ts";
+import { PastNumbers } from "./past-numbers.ts";
+import { mergeQuestion, orphanQuestion, reuseQuestion, triggerQuestion } from "./questions.ts";
+import { findOrphans, findReusedKeys, type ReusedKeys } from "./reused-keys.ts";
 import { openApplication } from "./undo-in-application.ts";
 import { openServer, requirePrimaryHere } from "./undo-in-server.ts";
 
@@ -44,7 +46,9 @@ interface UndoOptions extends CommandOptions, StateChoice, UndoChoices {
 
 export interface UndoChoices extends JsonOption, YesOption {
   readonly table?: string;
-  readonly changed?: true;
+  /** Names of columns; `true`: the person has named none. */
+  readonly changed?: true | string;
+  readonly merge?: string;
   readonly renumber?: string;
   readonly sameRows?: string;
   readonly triggers?: "run" | "skip";
@@ -61,13 +65,18 @@ export function undoCommand(command: Command, context: CommandContext): void {
     )
     .requiredOption("--at <time>", 'when it was right, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
     .option("--table <names>", "only these tables, separated by commas", more)
-    .option("--changed", "also give changed rows their former values")
+    .option("--changed [columns]", "also give changed rows their former values: in these columns, or in all")
     .option(
       "--renumber <names>",
       "in these tables newer rows have the numbers of deleted ones, which get new numbers",
       more,
     )
     .option("--same-rows <names>", "in these tables rows that look like newer ones were only changed", more)
+    .option(
+      "--merge <names>",
+      "in these tables a newer row with the unique value of a deleted one takes its place",
+      more,
+    )
     .addOption(
       new Option("--triggers <what>", "whether triggers for new rows run for those that come back").choices([
         "run",
@@ -114,11 +123,8 @@ async function run(config: Config, options: UndoOptions, context: CommandContext
   }
 }
 
-export async function undo(
-  { db, leftAlone, canSkipTriggers, write }: Present,
-  options: UndoChoices,
-  context: CommandContext,
-): Promise<void> {
+export async function undo(present: Present, options: UndoChoices, context: CommandContext): Promise<void> {
+  const { db, leftAlone, canSkipTriggers, mayHaveOrphans, write } = present;
   const { changed, triggers, dryRun, yes, json } = options;
   if (triggers === "skip" && !canSkipTriggers)
     throw new HotspareError("HS_USAGE", {
@@ -132,41 +138,64 @@ export async function undo(
       reason: `Hotspare or a trigger writes ${refused.join(", ")}, where old rows would do harm. hotspare sql --at shows them`,
     });
   const [renumber, sameRows] = [pastTables(db, options.renumber), pastTables(db, options.sameRows)];
-  const findLost = (tables = wanted && [...wanted, ...renumber]): readonly LostRows[] =>
+  const merge = pastTables(db, options.merge);
+  const withChanges = changed !== undefined;
+  const findLost = (tables = wanted && [...wanted, ...renumber, ...merge]): readonly LostRows[] =>
     findLostRows(db, tables).filter(
       (one) => !isLeftAlone(one.table) && (one.isDropped || one.deleted > 0 || one.changed > 0),
     );
-  const numbers = new PastNumbers(db);
-  db.exec("begin; pragma defer_foreign_keys = on");
-  numbers.followEarlier();
-  db.exec("commit");
-  let lost = findLost();
-  const reused = reusedIn(db, lost).filter(({ table }) => !sameRows.includes(table));
-  if (!json) context.print([textOf(lost), ...reused.map(reusedText)].join("\n"));
-  const undecided = (found: readonly ReusedKeys[]): readonly ReusedKeys[] =>
-    found.filter(({ table }) => !renumber.includes(table) && !sameRows.includes(table));
-  const requireAnswers = (found: readonly ReusedKeys[]): void => {
-    const writes = triggers === undefined ? findTriggerWrites(db, withReused(findLost(), found)) : [];
-    const questions = [...reuseQuestion(undecided(found)), ...triggerQuestion(writes, canSkipTriggers)];
+  const chosen = (lost: readonly LostRows[]): readonly LostRows[] =>
+    typeof changed === "string" && changed !== ALL_COLUMNS
+      ? onlyColumns(db, { lost, tables: tablesOf(db, "past") }, readNames(changed))
+      : lost;
+  const findReused = (lost: readonly LostRows[]): readonly ReusedKeys[] =>
+    reusedIn(db, lost).filter(({ table }) => !sameRows.includes(table));
+  const isOpen = (table: string): boolean => !renumber.includes(table) && !sameRows.includes(table);
+  const questionsAbout = (lost: readonly LostRows[], reused: readonly ReusedKeys[]): readonly string[] => {
+    const returning = withReused(lost, reused);
+    const replaced = reused.map(({ table }) => table);
+    const children = returning.filter(({ deleted }) => deleted > 0).map(({ table }) => table);
+    const orphans = mayHaveOrphans ? replaced.flatMap((table) => findOrphans(db, table)) : [];
+    return [
+      ...reuseQuestion(replaced.filter(isOpen)),
+      ...orphanQuestion([...new Set(orphans)].filter((table) => isOpen(table) && !replaced.includes(table))),
+      ...mergeQuestion(db, children, merge),
+      ...triggerQuestion(triggers === undefined ? findTriggerWrites(db, returning) : [], canSkipTriggers),
+      // Until replaced rows have other numbers, all their values look changed.
+      ...(changed === true && reused.length === 0 ? columnQuestion(db, lost) : []),
+    ];
+  };
+  const requireAnswers = (questions: readonly string[]): void => {
     if (questions.length === 0) return;
     if (dryRun !== true)
       throw new HotspareError("HS_USAGE", { reason: `nothing was put back, because ${questions.join(". Also, ")}` });
     if (!json) for (const question of questions) context.print(`Before rows can come back: ${question}`);
   };
-  requireAnswers(reused);
-  const isWanted = reused.length > 0 || lost.some((one) => one.isDropped || one.deleted > 0 || changed === true);
+
+  const numbers = new PastNumbers(db, { renumber, sameRows, merge });
+  db.exec("begin; pragma defer_foreign_keys = on");
+  numbers.followEarlier();
+  db.exec("commit");
+  const all = findLost();
+  const reused = findReused(all);
+  let lost = chosen(all);
+  if (!json) context.print([textOf(lost), ...reused.map(reusedText)].join("\n"));
+  requireAnswers(questionsAbout(all, reused));
+  const isWanted = reused.length > 0 || lost.some((one) => one.isDropped || one.deleted > 0 || withChanges);
   const isDone =
     dryRun !== true && isWanted && (await confirm("Put them back?", yes || json ? { yes: true } : {}, context));
-  let offsets: ReadonlyMap<string, bigint> = new Map();
   const look: Look = ({ isRacing }) => {
-    requireAnswers(reusedIn(db, findLost()).filter(({ table }) => !sameRows.includes(table)));
-    offsets = numbers.renumber({ tables: renumber, isRacing });
-    return (lost = findLost());
+    const before = findLost();
+    requireAnswers(questionsAbout(before, findReused(before)));
+    numbers.renumber(isRacing);
+    lost = chosen(findLost());
+    if (changed === true) requireAnswers(columnQuestion(db, lost));
+    return lost;
   };
-  const back = isDone ? await write(look, { withChanges: changed === true, skipsTriggers: triggers === "skip" }) : 0;
+  const back = isDone ? await write(look, { withChanges, skipsTriggers: triggers === "skip" }) : 0;
   const isChosen = (table: string): boolean => lost.some((one) => one.table === table);
-  const renumbered = [...offsets]
-    .filter(([table]) => isChosen(table))
+  const renumbered = [...numbers.added]
+    .filter(([table]) => isDone && isChosen(table))
     .map(([table, offset]) => ({ table, added: Number(offset) }));
   if (json) return context.print(JSON.stringify({ tables: lost, reused, renumbered, isDone, back }));
   const notes = renumbered.map(
@@ -176,7 +205,7 @@ export async function undo(
     (table) => wanted !== null && !isChosen(table) && referencesOf(db, table).some(({ parent }) => isChosen(parent)),
   );
   const leftOut = findLost(children).filter(({ deleted }) => deleted > 0);
-  if (isDone) context.print([...notes, resultText(lost, { back, withChanges: changed === true })].join("\n"));
+  if (isDone) context.print([...notes, resultText(lost, { back, withChanges })].join("\n"));
   else if (!isWanted && lost.length > 0)
     context.print("No row is missing. --changed gives the changed ones their former values.");
   for (const { table, deleted } of leftOut)
@@ -205,30 +234,6 @@ const reusedText = ({ table, rows, example }: ReusedKeys): string =>
   safeText(
     `In ${table}, ${rows} of the changed rows look like newer rows with the number of a deleted one. ${example}`,
   );
-
-/** A wrong guess would give old lines to new orders, or overwrite new orders. */
-function reuseQuestion(reused: readonly ReusedKeys[]): readonly string[] {
-  if (reused.length === 0) return [];
-  const names = reused.map(({ table }) => table);
-  const [renumber, same] = ["--renumber", "--same-rows"].map((option) => commandLine(option, names.join(",")));
-  return [
-    `rows of ${names.join(", ")} look like newer ones. If these are newer rows, add ${renumber}: they stay, and the deleted ones come back with new numbers. If they are the old rows with other values, add ${same}`,
-  ];
-}
-
-function triggerQuestion(writes: readonly TriggerWrite[], canSkip: boolean): readonly string[] {
-  if (writes.length === 0) return [];
-  const effects = [...Map.groupBy(writes, ({ trigger }) => trigger)].map(
-    ([trigger, own]) =>
-      `${trigger} changes ${own.map(({ table, column }) => (column === null ? table : `${table}.${column}`)).join(", ")}`,
-  );
-  const otherwise = canSkip ? "add --triggers skip" : "add it all the same, and correct those other rows afterwards";
-  return [
-    safeText(
-      `triggers would take the rows for new ones: ${effects.join("; ")}. The rows that come back get their former values in any case. If other rows need the change again, because deleting has taken it back, add --triggers run. Otherwise ${otherwise}`,
-    ),
-  ];
-}
 
 const LATER = "If rows were added after that time and deleted, too, run the same command with a later time.";
 
