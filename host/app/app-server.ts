@@ -3,8 +3,6 @@
  * server keeps a scope for each request, and replaces the answer if the pool says that the request was not applied.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { Stream } from "node:stream";
-import { callbackify } from "node:util";
 import Fastify, {
   LogController,
   type FastifyBaseLogger,
@@ -34,6 +32,7 @@ import { sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
+import { discard, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
@@ -173,8 +172,9 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     const scope = pool.scopeOf(request);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
-    if (!scope?.mustWait) done(null, finish());
-    else callbackify(() => awaitCalls(request, scope, { slips, payload, finish }))(done);
+    if (scope === null || (!scope.mustWait && !isHeld(reply))) return done(null, finish());
+    if (!scope.hasThrown) slips.waited(scope.calls.open, request);
+    holdAnswer(reply, scope, { payload, send: (error) => (error === null ? done(null, finish()) : done(error)) });
   });
 }
 
@@ -190,32 +190,6 @@ function finishAnswer(
   if (leavesBody(request.raw)) reply.header("connection", "close");
   return answer;
 }
-
-interface Unfinished {
-  readonly slips: SlipLog;
-  readonly payload: unknown;
-  readonly finish: () => unknown;
-}
-
-/** An answer never leaves before the calls of its request have ended. @throws what a call threw that nobody awaited */
-async function awaitCalls(request: FastifyRequest, scope: RequestScope, answer: Unfinished): Promise<unknown> {
-  const { slips, payload, finish } = answer;
-  if (!scope.hasThrown) slips.waited(scope.calls.open, request);
-  keepErrors(payload);
-  const slip = await scope.calls.over();
-  if (!slip?.failure || scope.hasThrown) return finish();
-  discard(payload);
-  scope.hasSlipped = true;
-  throw errorOf(slip.failure.error);
-}
-
-/** A stream may fail before Fastify listens to it, which then finds the failure. */
-function keepErrors(payload: unknown): void {
-  if (payload instanceof Stream) payload.on("error", () => undefined);
-}
-
-/** Fastify takes a missing error for success. */
-const errorOf = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
 
 /** In an executor the connection has no address. Fastify would list it as `undefined` among the client's proxies. */
 function leaveOutUnknown(request: FastifyRequest): void {
@@ -252,12 +226,6 @@ function override(reply: FastifyReply, payload: unknown, failure: HotspareError)
   for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
   reply.code(failure.status).type(PROBLEM_TYPE);
   return JSON.stringify(problemOf(failure));
-}
-
-function discard(payload: unknown): void {
-  const stream = payload as { destroy?: () => void; cancel?: () => Promise<void> } | null | undefined;
-  if (typeof stream?.destroy === "function") stream.destroy();
-  else if (typeof stream?.cancel === "function") void stream.cancel().catch(() => undefined);
 }
 
 /** Sets the fields that tell a proxy whether it may send the request to another host, and to which. */

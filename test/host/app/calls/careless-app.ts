@@ -129,6 +129,43 @@ export default (async (app, { pool }) => {
     pool.write(request, bad).catch(() => undefined);
     return "ok";
   });
+  // Fastify sends once more when an async handler returns, because the first answer still waits.
+  app.post("/sent", async (request, reply) => {
+    void pool.write(request, add("sent"));
+    reply.code(201).send("first");
+  });
+  app.post("/sent-twice", async (request, reply) => {
+    void pool.write(request, add("sent-twice"));
+    reply.code(201).send("first");
+    reply.code(202).header("content-length", 99);
+    return "second";
+  });
+  app.post("/sent-inside", async (request, reply) => {
+    await pool.read(request, () => void reply.code(201).send("first"));
+  });
+  app.post("/sent-raw", async (request, reply) => {
+    void pool.write(request, add("sent-raw"));
+    reply.raw.statusCode = 201;
+    reply.raw.end("first");
+  });
+  app.post("/sent-bad", async (request, reply) => {
+    void pool.write(request, bad);
+    reply.code(201).send("first");
+  });
+  app.post("/sent-then-bad", async (request, reply) => {
+    await pool.write(request, (db, commit) => {
+      reply.code(201).send("first");
+      return bad(db, commit);
+    });
+  });
+  app.post("/sent-then-text", async (request, reply) => {
+    await pool.write(request, () => {
+      reply.code(201).send("first");
+      // oxlint-disable-next-line typescript/only-throw-error -- applications do
+      throw "a text";
+    });
+  });
+  app.post("/sent-returned", async (request, reply) => await pool.read(request, () => reply.code(404).send("first")));
   // Nobody waits any more, or ever did.
   app.post("/late", async (request, reply) => {
     await reply.send("ok");

@@ -76,6 +76,24 @@ it.each(["/bad", "/key", "/text", "/raw"])(
   },
 );
 
+it.each(["/sent", "/sent-twice", "/sent-inside", "/sent-raw"])(
+  "the first answer stands if an async handler ends while that waits for a call: %s",
+  async (path) => {
+    const answer = await fetch(`${address}${path}`, { method: "POST" });
+    expect([answer.status, await answer.text()]).toEqual([201, "first"]);
+    expect(await names()).toContain(path === "/sent-inside" ? "taken" : path.slice(1));
+  },
+);
+
+it.each(["/sent-bad", "/sent-then-bad", "/sent-then-text", "/sent-returned"])(
+  "an error takes the place of an answer that waits for a call, and the host goes on: %s",
+  async (path) => {
+    const answer = await fetch(`${address}${path}`, { method: "POST" });
+    expect([answer.status, await answer.text()]).toEqual([500, expect.not.stringContaining("first")]);
+    expect(await names()).toContain("taken");
+  },
+);
+
 it.each(["/helper", "/wrapped", "/after-a-read"])(
   "a failed write makes its request fail when only the function around it lacks an `await`: %s",
   async (path) => {

@@ -1,0 +1,67 @@
+/**
+ * Holds the answer of one request until its calls of the pool have ended. Fastify counts an answer as unsent meanwhile, so it
+ * sends again when the handler returns, and a second head would end the process. The first answer therefore stands, as it would
+ * without the wait. Only an error takes its place: the call that it waited for may have failed.
+ */
+import { Stream } from "node:stream";
+import type { FastifyReply } from "fastify";
+import type { PoolCalls } from "./pool-calls.ts";
+
+interface HeldScope {
+  readonly calls: PoolCalls;
+  /** Whether the handler has failed. */
+  readonly hasThrown: boolean;
+  hasSlipped: boolean;
+}
+
+export interface Answer {
+  readonly payload: unknown;
+  /** Lets it go, or an error in its place. Is never called for an answer that gave way to another. */
+  readonly send: (error: Error | null) => void;
+}
+
+const held = new WeakMap<FastifyReply, { readonly isError: boolean }>();
+
+export const isHeld = (reply: FastifyReply): boolean => held.has(reply);
+
+export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, send }: Answer): void {
+  const own = { isError: scope.hasThrown };
+  if (held.get(reply)?.isError === own.isError) return discard(payload);
+  held.set(reply, own);
+  const restoreHead = keepHead(reply);
+  // A stream may fail before Fastify listens to it, which then finds the failure.
+  if (payload instanceof Stream) payload.on("error", () => undefined);
+  void scope.calls.over().then((slip) => {
+    if (scope.hasThrown !== own.isError) return discard(payload);
+    held.delete(reply);
+    if (reply.sent || reply.raw.headersSent) return giveUp(reply, payload, own.isError);
+    restoreHead();
+    if (!slip?.failure || own.isError) return send(null);
+    discard(payload);
+    scope.hasSlipped = true;
+    const { error } = slip.failure;
+    // Fastify takes a missing error for success.
+    return send(error instanceof Error ? error : new Error(String(error)));
+  });
+}
+
+/** Returns a function that takes back what the handler does to status and headers from now on. */
+function keepHead(reply: FastifyReply): () => void {
+  const [status, headers] = [reply.statusCode, reply.getHeaders()];
+  return () => {
+    for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
+    reply.code(status).headers(headers);
+  };
+}
+
+/** The handler has answered on the connection itself. After an error that answer must not look complete. */
+function giveUp(reply: FastifyReply, payload: unknown, isError: boolean): void {
+  discard(payload);
+  if (isError && !reply.sent) reply.raw.destroy();
+}
+
+export function discard(payload: unknown): void {
+  const stream = payload as { destroy?: () => void; cancel?: () => Promise<void> } | null | undefined;
+  if (typeof stream?.destroy === "function") stream.destroy();
+  else if (typeof stream?.cancel === "function") void stream.cancel().catch(() => undefined);
+}
