@@ -13,7 +13,7 @@ import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { Authority } from "../test/certificates.ts";
 import { Nodes } from "../test/cluster/nodes.ts";
-import { BOTH, versionsOption, type Version } from "./versions.ts";
+import { BOTH, versionsOption, type Version } from "./cluster/versions.ts";
 
 const { values } = parseArgs({
   options: {

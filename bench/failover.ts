@@ -17,8 +17,9 @@ import { until } from "../test/until.ts";
 import { Lag } from "../test/cluster/lag.ts";
 import { Links } from "../test/cluster/links.ts";
 import { Nodes } from "../test/cluster/nodes.ts";
-import { Writers } from "../test/cluster/writers.ts";
-import { BOTH, versionsOption, type Version } from "./versions.ts";
+import type { Writers } from "../test/cluster/writers.ts";
+import { BOTH, versionsOption, type Version } from "./cluster/versions.ts";
+import { printFigures, printWrites, settled, startUnderLoad } from "./cluster/loaded-cluster.ts";
 
 const { values } = parseArgs({
   options: {
@@ -69,11 +70,7 @@ async function measure(proxies: number, { name, program }: Version, vault: strin
     ...(lag && { links: new Links(lag) }),
   });
   try {
-    nodes.startAll();
-    await nodes.served();
-    const headers = { "content-type": "application/json" };
-    await fetch(`${nodes.url()}/spaces/load`, { method: "PUT", body: "{}", headers });
-    const writers = new Writers({ url: () => nodes.url(), clients: Number(values.clients), space: "load" });
+    const writers = await startUnderLoad(nodes, Number(values.clients));
     const takeovers: Takeover[] = [];
     for (let round = 0; round < Number(values.rounds); round += 1) takeovers.push(await takeOver(nodes, writers));
     await writers.stop();
@@ -101,19 +98,6 @@ async function takeOver(nodes: Nodes, writers: Writers): Promise<Takeover> {
   if (signal === "SIGSTOP") await nodes.signal(primary, "SIGCONT");
   else nodes.start(primary);
   return phasesOf(nodes, taker, { killedAtMs, total });
-}
-
-/** Returns the primary once all other hosts follow. */
-async function settled(nodes: Nodes): Promise<string> {
-  await until(
-    async () => {
-      const pool = (await nodes.status().catch(() => null))?.pools[0];
-      const near = pool?.standbys.filter(({ slot }) => slot >= (pool.slot ?? 0) - 100) ?? [];
-      return pool?.state === "serving" && near.length === nodes.hosts.size - 1;
-    },
-    { everyMs: 50 },
-  );
-  return nodes.served();
 }
 
 function phasesOf(
@@ -150,21 +134,13 @@ function lastEvent(log: string, matches: (line: Record<string, unknown>) => bool
 }
 
 function report(shape: string, takeovers: readonly Takeover[], writers: Writers): void {
-  const rows = PHASES.map((phase) => {
-    const sorted = takeovers.map((takeover) => takeover[phase]).toSorted((a, b) => a - b);
-    const at = (share: number): string =>
-      (sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0).toFixed(1);
-    return { phase, median: at(0.5), p90: at(0.9), worst: at(1) };
-  });
   process.stdout.write(
     `${shape}: ${takeovers.length} takeovers after ${signal}, ${values.clients} clients, milliseconds\n`,
   );
-  for (const { phase, median, p90, worst } of rows) {
-    process.stdout.write(
-      `${phase.padEnd(10)} median ${median.padStart(8)}   p90 ${p90.padStart(8)}   worst ${worst.padStart(8)}\n`,
+  for (const phase of PHASES)
+    printFigures(
+      phase,
+      takeovers.map((takeover) => takeover[phase]),
     );
-  }
-  process.stdout.write(`${writers.acknowledged.length} writes acknowledged, ${writers.failures.length} failed\n`);
-  for (const { id, status, reason } of writers.failures.slice(0, 5))
-    process.stdout.write(`  ${id}: ${status ?? "no answer"} ${reason}\n`);
+  printWrites(writers);
 }

@@ -12,7 +12,7 @@ import { plainTable } from "../deploy/cli/terminal/plain-table.ts";
 import { Nodes } from "../test/cluster/nodes.ts";
 import { numberOption } from "../test/number-option.ts";
 import { processCost } from "./proxy/process-cost.ts";
-import { BOTH, versionsOption, type Version } from "./versions.ts";
+import { BOTH, versionsOption, type Version } from "./cluster/versions.ts";
 
 const { values } = parseArgs({
   options: {

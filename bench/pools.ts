@@ -13,7 +13,7 @@ import { SILENT } from "../test/deploy/console.ts";
 import { plainTable } from "../deploy/cli/terminal/plain-table.ts";
 import { loadConfig } from "../shared/config/load-config.ts";
 import { until } from "../test/until.ts";
-import { BOTH, versionsOption, type Version } from "./versions.ts";
+import { BOTH, versionsOption, type Version } from "./cluster/versions.ts";
 
 const { values } = parseArgs({
   options: {

@@ -15,7 +15,7 @@ import { numberOption } from "../test/number-option.ts";
 import { root } from "../test/source-code.ts";
 import { until } from "../test/until.ts";
 import { median } from "./proxy/summary.ts";
-import { RELEASE } from "./versions.ts";
+import { RELEASE } from "./cluster/versions.ts";
 
 const { values } = parseArgs({ options: { rounds: { type: "string", default: "5" } } });
 const rounds = numberOption("--rounds", values.rounds, { least: 1, most: 1000 });

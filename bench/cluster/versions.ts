@@ -3,9 +3,9 @@
  * nodes start with `Nodes.make({ program })`.
  */
 import { join } from "node:path";
-import { setup } from "../test/build-program.ts";
-import { BUNDLE_VARIABLE } from "../test/program.ts";
-import { releasedMain } from "../test/released/released-program.ts";
+import { setup } from "../../test/build-program.ts";
+import { BUNDLE_VARIABLE } from "../../test/program.ts";
+import { releasedMain } from "../../test/released/released-program.ts";
 
 export const RELEASE = "f5de56e";
 const TODAY = "today";
