@@ -24,16 +24,17 @@ export function readVersionedJson<T>(
   { maxBytes, newest }: JsonBounds,
 ): VersionedJson<T> {
   if (bytes.length > maxBytes) return { type: "invalid", reason: `it has more than ${maxBytes} bytes` };
-  const value = parse(bytes);
+  const value = parseJson(bytes);
   const version = formatOf(value);
   if (version === null) return { type: "invalid", reason: "it is not JSON with a format version" };
   if (version > newest) return { type: "newer", version };
   return schema.Check(value) ? { type: "value", value } : { type: "invalid", reason: describe(schema, value) };
 }
 
-function parse(bytes: Buffer): unknown {
+/** For text that need not be JSON, such as a torn file or the answer of another program. Returns `null` if it is not. */
+export function parseJson(text: string | Buffer | null): unknown {
   try {
-    return JSON.parse(bytes.toString("utf8"));
+    return text === null ? null : JSON.parse(text.toString());
   } catch {
     return null;
   }

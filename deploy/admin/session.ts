@@ -5,6 +5,7 @@
  */
 import type { AcceptedKeys } from "../../shared/signature/message-signature.ts";
 import type { MessageKey } from "../../shared/signature/message-key.ts";
+import { parseJson } from "../../shared/versioned-json.ts";
 
 /** `link`: opens a session; `session`: may operate. Neither can be used as the other. */
 type Use = "link" | "session";
@@ -45,10 +46,6 @@ export function readPass(
 }
 
 function listIn(text: string): readonly unknown[] {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(text, "base64url").toString("utf8"));
-    return Array.isArray(value) ? value : [];
-  } catch {
-    return [];
-  }
+  const value = parseJson(Buffer.from(text, "base64url"));
+  return Array.isArray(value) ? value : [];
 }

@@ -7,6 +7,7 @@ import { dirname } from "node:path";
 import type { Answer } from "../../shared/wire/messages.ts";
 import type { EventLog, LoggedEvent } from "./event-log.ts";
 import { eventText } from "./event-text.ts";
+import { parseJson } from "../../shared/versioned-json.ts";
 
 type Note = Answer<"events">["events"][number];
 
@@ -67,10 +68,6 @@ async function append(file: string, lines: readonly string[]): Promise<void> {
 }
 
 function noteIn(line: string): readonly Note[] {
-  try {
-    const note = JSON.parse(line) as Partial<Note> | null;
-    return typeof note?.atMs === "number" && typeof note.type === "string" ? [note as Note] : [];
-  } catch {
-    return [];
-  }
+  const note = parseJson(line) as Partial<Note> | null;
+  return typeof note?.atMs === "number" && typeof note.type === "string" ? [note as Note] : [];
 }

@@ -9,6 +9,7 @@ import { parseNodeId, type NodeId } from "../ids.ts";
 import { hostStatusFileName, hostsFolder } from "../vault/layout.ts";
 import { HostStatusFile } from "../wire/host-status.ts";
 import type { Vault } from "../vault/vault.ts";
+import { parseJson } from "../versioned-json.ts";
 
 /** How often a running host writes the file. */
 export const STATUS_FILE_INTERVAL_MS = 1000;
@@ -28,7 +29,8 @@ export async function writeHostStatusFile(vault: Pick<Vault, "hint">, status: Ho
 export async function readHostStatusFile(vault: Pick<Vault, "get">, host: NodeId): Promise<HostStatusFile | null> {
   const bytes = await vault.get(hostStatusFileName(host), { offset: 0, maxBytes: MAX_STATUS_FILE_BYTES + 1 });
   if (!bytes || bytes.length > MAX_STATUS_FILE_BYTES) return null;
-  const status = parse(bytes);
+  // A write may be torn, because the file is never synced.
+  const status = parseJson(bytes);
   return schema.Check(status) && status.host === host ? status : null;
 }
 
@@ -49,13 +51,5 @@ function hostOf(name: string): NodeId | null {
     return parseNodeId(name.slice(0, -".json".length));
   } catch {
     return null; // Any other file in the folder.
-  }
-}
-
-function parse(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString("utf8"));
-  } catch {
-    return null; // A torn write: the file is never synced.
   }
 }

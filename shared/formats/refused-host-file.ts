@@ -7,6 +7,7 @@ import { Check } from "typebox/schema";
 import type { NodeId } from "../ids.ts";
 import { refusedHostName } from "../vault/layout.ts";
 import type { Vault } from "../vault/vault.ts";
+import { parseJson } from "../versioned-json.ts";
 
 export const RefusedHostFile = Type.Object({
   /** Of the process that was refused. */
@@ -26,10 +27,6 @@ export async function writeRefusedHost(vault: Pick<Vault, "hint">, host: NodeId,
 /** Returns `null` if there is none that can be read. @throws {HotspareError} HS_VAULT_IO. */
 export async function readRefusedHost(vault: Pick<Vault, "get">, host: NodeId): Promise<RefusedHostFile | null> {
   const bytes = await vault.get(refusedHostName(host), { offset: 0, maxBytes: MAX_BYTES });
-  try {
-    const file: unknown = JSON.parse(bytes?.toString("utf8") ?? "null");
-    return Check(RefusedHostFile, file) ? file : null;
-  } catch {
-    return null;
-  }
+  const file = parseJson(bytes);
+  return Check(RefusedHostFile, file) ? file : null;
 }

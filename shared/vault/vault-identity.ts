@@ -11,6 +11,7 @@ import { keyFileOf } from "./keyed-place.ts";
 import { clusterFileName } from "./layout.ts";
 import type { Vault } from "./vault.ts";
 import { placeLabel } from "./vault-place.ts";
+import { parseJson } from "../versioned-json.ts";
 
 export interface VaultIdentity {
   /** The cluster's name, for people. */
@@ -86,7 +87,7 @@ export async function checkVaultIdentity(location: VaultLocation, expected: Vaul
 export async function readVaultIdentity({ vault, directory }: VaultLocation): Promise<VaultIdentity | null> {
   const bytes = await vault.get(clusterFileName, { offset: 0, maxBytes: MAX_BYTES });
   if (bytes === null) return null;
-  const file = parse(bytes.toString("utf8"));
+  const file = parseJson(bytes);
   if (Check(EncryptedClusterFile, file)) {
     if (keyFileOf(directory) === null) throw encrypted(directory, file.key);
     return { ...identityIn(file), key: file.key };
@@ -118,7 +119,7 @@ export function keyIdIn(clusterFile: Uint8Array): string | null {
 }
 
 const textIn = (clusterFile: Uint8Array): object => {
-  const file = parse(Buffer.from(clusterFile).toString("utf8"));
+  const file = parseJson(Buffer.from(clusterFile));
   return typeof file === "object" && file !== null ? file : {};
 };
 
@@ -127,14 +128,6 @@ const encrypted = (directory: string, key: string): HotspareError =>
     directory: placeLabel(directory),
     reason: `it is encrypted with the key ${key}. Name the file with that key in vault.key`,
   });
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-}
 
 const missing = ({ directory }: VaultLocation): HotspareError =>
   new HotspareError("HS_VAULT_MISSING", { directory: placeLabel(directory) });

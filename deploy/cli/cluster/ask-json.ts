@@ -6,8 +6,8 @@ import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
 import { exchange } from "../../../shared/wire/transport/http-exchange.ts";
 import { decodeRefusal } from "../../../shared/wire/transport/refusal.ts";
-import type { Address } from "../../../shared/net/address.ts";
-import { formatAddress } from "../../../shared/net/address.ts";
+import { formatAddress, type Address } from "../../../shared/net/address.ts";
+import { parseJson } from "../../../shared/versioned-json.ts";
 
 export interface Question {
   readonly address: Address;
@@ -42,7 +42,7 @@ export async function askJson<T extends TSchema>(question: Question, schema: T):
   });
   agent.destroy();
   if (answer.type !== "answered") return { body: null, reason: answer.reason, answered: false };
-  const found = parse(answer.body);
+  const found = parseJson(answer.body);
   return Check(schema, found)
     ? { body: found, status: answer.status }
     : { body: null, reason: refusalOf(answer), answered: true };
@@ -51,11 +51,3 @@ export async function askJson<T extends TSchema>(question: Question, schema: T):
 /** A node that does not trust this machine's certificate says so. */
 const refusalOf = ({ status, body }: { readonly status: number; readonly body: Uint8Array }): string =>
   status === 401 ? ASKS_FOR_TOKEN : (decodeRefusal(body)?.reason ?? NO_NODE);
-
-function parse(bytes: Buffer): unknown {
-  try {
-    return JSON.parse(bytes.toString("utf8"));
-  } catch {
-    return undefined;
-  }
-}

@@ -9,6 +9,7 @@ import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
 import { safeText } from "../terminal/safe-text.ts";
+import { parseJson } from "../../../shared/versioned-json.ts";
 
 export interface LogSummary {
   /** `serving`: a host began to serve. `trouble`: shown in another colour. */
@@ -40,8 +41,9 @@ const ERROR_LINE = /^hotspare: (?!internal error)/;
 
 /** Returns `null` if the line is not relevant. */
 export function summarizeLine(line: string, node: string): LogSummary | null {
-  const fields = parse(line);
-  if (fields === null)
+  const fields = line.startsWith("{") ? parseJson(line) : null;
+  // An incomplete line, or not a log line.
+  if (!isFields(fields))
     return ERROR_LINE.test(line) ? trouble(`${node}: ${text(line.slice("hotspare: ".length))}`) : null;
   const { event, verdict, reason, msg, level } = fields;
   const change = summarizeEvent({ ...fields, type: event, verdict: { type: verdict, reason } });
@@ -148,16 +150,6 @@ function mistake(sentence: string, fields: Fields, end = ""): LogSummary {
 }
 
 const requestOf = ({ method, path }: Fields): string => `${text(method)} ${text(path)}`;
-
-function parse(line: string): Fields | null {
-  if (!line.startsWith("{")) return null;
-  try {
-    const value: unknown = JSON.parse(line);
-    return isFields(value) ? value : null;
-  } catch {
-    return null; // An incomplete line, or not a log line.
-  }
-}
 
 const listOf = (names: unknown): string => (Array.isArray(names) ? names.map(text).join(", ") : text(names));
 

@@ -2,7 +2,7 @@
 import { Type, type Static } from "typebox";
 import { Check } from "typebox/schema";
 import { sleep, type Clock } from "../../../shared/clock.ts";
-import { type Config, type ProxyConfig } from "../../../shared/config/settings/config.ts";
+import type { Config, ProxyConfig } from "../../../shared/config/settings/config.ts";
 import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
 import { askJson } from "../cluster/ask-json.ts";
@@ -15,6 +15,7 @@ import type { ClusterEvent, UnavailableSource } from "./cluster-event.ts";
 import { EventStream } from "./event-stream.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { request as httpRequest } from "../../../shared/net/node-http.ts";
+import { parseJson } from "../../../shared/versioned-json.ts";
 
 const Note = Type.Object({ atMs: Type.Number(), type: Type.String() });
 type Note = Static<typeof Note>;
@@ -105,7 +106,8 @@ export async function followProxyEvents(
   onEvent: (event: ClusterEvent) => void,
 ): Promise<void> {
   const stream = new EventStream(lastNumber, (text) => {
-    const note = parse(text);
+    // Another process may listen at the loopback address by now.
+    const note = parseJson(text);
     if (Check(Note, note)) onEvent(eventOf(proxy.id, note));
   });
   while (!signal.aborted) {
@@ -140,15 +142,6 @@ function readOnce(
     });
     request.end();
   });
-}
-
-/** Another process may listen at the loopback address by now; ignores data that is not JSON. */
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 function eventOf(proxy: string, note: Note): ClusterEvent {
