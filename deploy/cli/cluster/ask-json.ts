@@ -4,7 +4,7 @@ import { Check } from "typebox/schema";
 import type { Clock } from "../../../shared/clock.ts";
 import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
-import { exchange } from "../../../shared/wire/transport/http-exchange.ts";
+import { exchange, type HttpExchangeResult } from "../../../shared/wire/transport/http-exchange.ts";
 import { decodeRefusal } from "../../../shared/wire/transport/refusal.ts";
 import { formatAddress, type Address } from "../../../shared/net/address.ts";
 import { parseJson } from "../../../shared/versioned-json.ts";
@@ -26,21 +26,16 @@ const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 const NO_NODE = "the response is not from a node of this cluster";
 const ASKS_FOR_TOKEN = "it answers other machines only with a token";
 
+export async function askNode(question: Question, accept = "*/*"): Promise<HttpExchangeResult> {
+  const agent = new DialingAgent(question.sockets, { keepAlive: false });
+  const headers = { host: formatAddress(question.address), accept };
+  const request = { method: "GET", headers, body: Buffer.alloc(0), agent, maxAnswerBytes: MAX_ANSWER_BYTES } as const;
+  return await exchange({ ...question, ...request }).finally(() => agent.destroy());
+}
+
 /** Returns the response only if it matches `schema`. */
 export async function askJson<T extends TSchema>(question: Question, schema: T): Promise<JsonAnswer<T>> {
-  const { address, sockets } = question;
-  const agent = new DialingAgent(sockets, { keepAlive: false });
-  const headers = { host: formatAddress(address), accept: "application/json" };
-  const body = Buffer.alloc(0);
-  const answer = await exchange({
-    ...question,
-    method: "GET",
-    headers,
-    body,
-    agent,
-    maxAnswerBytes: MAX_ANSWER_BYTES,
-  });
-  agent.destroy();
+  const answer = await askNode(question, "application/json");
   if (answer.type !== "answered") return { body: null, reason: answer.reason, answered: false };
   const found = parseJson(answer.body);
   return Check(schema, found)

@@ -6,11 +6,9 @@
 import type { Clock } from "../../../shared/clock.ts";
 import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
 import type { Config, ProxyConfig } from "../../../shared/config/settings/config.ts";
-import { formatAddress } from "../../../shared/net/address.ts";
-import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
-import { exchange } from "../../../shared/wire/transport/http-exchange.ts";
 import { withAnswers, type AddressAnswer, type ClusterAddress } from "../../../proxy/status/address-view.ts";
+import { askNode } from "./ask-json.ts";
 
 export interface AddressQuery {
   /** Of `control`. */
@@ -19,7 +17,6 @@ export interface AddressQuery {
 }
 
 const TIMEOUT_MS = 2000;
-const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 const FIGURE = /^hotspare_address_(held|unusable)\{address="([^"]+)"\} (\d)$/gm;
 
 /** Returns `known` with the answers of the proxies that are not in it. Never throws. */
@@ -35,19 +32,7 @@ export async function askedAddresses(
 }
 
 async function ask({ id, gossip }: ProxyConfig, { sockets, clock }: AddressQuery): Promise<readonly AddressAnswer[]> {
-  const agent = new DialingAgent(sockets, { keepAlive: false });
-  const answer = await exchange({
-    method: "GET",
-    address: gossip,
-    path: "/metrics",
-    headers: { host: formatAddress(gossip) },
-    body: Buffer.alloc(0),
-    agent,
-    clock,
-    timeoutMs: TIMEOUT_MS,
-    maxAnswerBytes: MAX_ANSWER_BYTES,
-  });
-  agent.destroy();
+  const answer = await askNode({ address: gossip, path: "/metrics", sockets, clock, timeoutMs: TIMEOUT_MS });
   return answer.type === "answered" ? answersIn(answer.body.toString("utf8"), id) : [];
 }
 

@@ -15,11 +15,11 @@ import { readTlsMaterial } from "../../../shared/tls/tls-material.ts";
 import { readKeyNote } from "../vault/key-note.ts";
 import { busyText } from "../../../proxy/status/busy-workers.ts";
 import { dataProbe } from "../../../proxy/nodes/data-probe.ts";
-import { type ClusterSnapshot, type HostReply } from "../cluster/cluster-client.ts";
+import type { ClusterSnapshot, HostReply } from "../cluster/cluster-client.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { clusterStatus, type ClusterStatus } from "../cluster/cluster-status.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { openCommandNetworks } from "../cluster/command-networks.ts";
+import { socketsIfUsable } from "../cluster/command-networks.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
 import { askCopies } from "../cluster/copies/ask-copies.ts";
 import { askRefusals, type Refusals } from "./ask-refusals.ts";
@@ -43,7 +43,7 @@ const TIMEOUT_MS = 2000;
 export async function gatherFacts(file: Config, context: CommandContext): Promise<DoctorFacts> {
   const own = await nodesOnThisMachine(file, thisMachine(context.clock));
   const tls = await Promise.all(TLS_SECTIONS.flatMap((section) => tlsFacts(file, section, context) ?? []));
-  const network = await openNetwork(file, context);
+  const network = await socketsIfUsable(file, context);
   const [status, snapshot] = await Promise.all([statusOf(file, network, context), snapshotOf(file, context)]);
   const config = effectiveConfig(file, snapshot.decisions);
   const isIn = (id: string): boolean => !snapshot.decisions.removed.includes(id);
@@ -126,15 +126,6 @@ async function busyWorkers(
     }
   });
   return new Map((await Promise.all(asked)).flat());
-}
-
-/** `null`: the certificates cannot be used; their own check reports that. */
-async function openNetwork(config: Config, context: CommandContext): Promise<Sockets | null> {
-  try {
-    return (await openCommandNetworks(config, ["admin", "control"], context)).sockets;
-  } catch {
-    return null;
-  }
 }
 
 async function statusOf(config: Config, sockets: Sockets | null, { clock }: CommandContext): Promise<ClusterStatus> {

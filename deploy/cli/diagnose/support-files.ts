@@ -2,16 +2,14 @@
 import { spawn } from "node:child_process";
 import { open, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
-import { type Config } from "../../../shared/config/settings/config.ts";
+import type { Config } from "../../../shared/config/settings/config.ts";
 import { isFolder, placeLabel } from "../../../shared/vault/vault-place.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { NodeSockets, Sockets } from "../../../shared/net/sockets.ts";
-import { exchange } from "../../../shared/wire/transport/http-exchange.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { withTimeout } from "../cluster/with-timeout.ts";
 import type { Address } from "../../../shared/net/address.ts";
-import { formatAddress } from "../../../shared/net/address.ts";
+import { askNode } from "../cluster/ask-json.ts";
 
 export interface SupportFile {
   readonly name: string;
@@ -28,7 +26,6 @@ export interface SupportParts {
 const COMMAND_MS = 60_000;
 const METRICS_MS = 3000;
 const LISTING_MS = 20_000;
-const MAX_METRICS_BYTES = 4 * 1024 * 1024;
 const MAX_OUTPUT_BYTES = 32 * 1024 * 1024;
 const MAX_LOG_BYTES = 8 * 1024 * 1024;
 const MAX_LOGS = 64;
@@ -105,19 +102,7 @@ function metricsFiles({ config, sockets }: SupportParts, context: CommandContext
 }
 
 async function metrics(address: Address, sockets: Sockets, { clock }: CommandContext): Promise<string> {
-  const agent = new DialingAgent(sockets, { keepAlive: false });
-  const answer = await exchange({
-    method: "GET",
-    path: "/metrics",
-    address,
-    headers: { host: formatAddress(address) },
-    body: Buffer.alloc(0),
-    timeoutMs: METRICS_MS,
-    maxAnswerBytes: MAX_METRICS_BYTES,
-    agent,
-    clock,
-  });
-  agent.destroy();
+  const answer = await askNode({ address, path: "/metrics", sockets, clock, timeoutMs: METRICS_MS });
   return answer.type === "answered" ? answer.body.toString("utf8") : `not collected: ${answer.reason}\n`;
 }
 

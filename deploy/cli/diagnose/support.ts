@@ -3,12 +3,12 @@ import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
-import { openCommandNetworks } from "../cluster/command-networks.ts";
+import { socketsIfUsable } from "../cluster/command-networks.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { Redactor } from "./redactor.ts";
-import { supportFiles, type SupportParts } from "./support-files.ts";
+import { supportFiles } from "./support-files.ts";
 import { writeBundle, type Bundle } from "./write-bundle.ts";
 
 interface SupportOptions extends CommandOptions {
@@ -32,7 +32,7 @@ export function supportCommand(command: Command, context: CommandContext): void 
 
 async function run(config: Config, options: SupportOptions, context: CommandContext): Promise<void> {
   const to = options.to ?? defaultName(config, context);
-  const sockets = await openSockets(config, context);
+  const sockets = await socketsIfUsable(config, context);
   const files = await supportFiles({ config, sockets, logs: options.logs ?? null }, context);
   const spinner = new Spinner(context, "collecting");
   const redactor = new Redactor(keysOf(config, context));
@@ -44,15 +44,6 @@ const defaultName = ({ cluster }: Config, { clock }: CommandContext): string => 
   const time = new Date(clock.wallMs()).toISOString().slice(0, 19).replaceAll(/[-:]/g, "").replace("T", "-");
   return `hotspare-support-${cluster}-${time}.tar.gz`;
 };
-
-/** The doctor's output reports unusable certificates. */
-async function openSockets(config: Config, context: CommandContext): Promise<SupportParts["sockets"]> {
-  try {
-    return (await openCommandNetworks(config, ["admin", "control"], context)).sockets;
-  } catch {
-    return null;
-  }
-}
 
 /** If a key cannot be read here, the redactor still finds it by its form. */
 function keysOf({ secret }: Config, { env }: CommandContext): readonly Buffer[] {
