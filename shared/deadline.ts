@@ -4,7 +4,7 @@
  * `expired` judges then. The caller cancels it when the answer is there.
  */
 import { afterReading } from "./after-reading.ts";
-import type { Cancel, Clock } from "./clock.ts";
+import { sleep, type Cancel, type Clock } from "./clock.ts";
 
 const none = (): number => 0;
 
@@ -24,4 +24,49 @@ export function deadline(clock: Clock, limitMs: number, expired: () => void, pro
     cancel = clock.afterReading ? clock.afterReading(judge) : afterReading(judge);
   });
   return () => cancel();
+}
+
+export interface Limit {
+  readonly clock: Clock;
+  readonly limitMs: number;
+  /** The message of the signal's reason at the deadline. */
+  readonly late?: string;
+  /** Aborts the work before the deadline. */
+  readonly signal?: AbortSignal;
+}
+
+/** Runs `work` with a signal that is aborted at the deadline. The work must end then. */
+export async function withDeadline<T>(
+  { clock, limitMs, late = "it did not answer in time", signal }: Limit,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const over = new AbortController();
+  const cancel = deadline(clock, limitMs, () => over.abort(new Error(late)));
+  try {
+    return await work(signal === undefined ? over.signal : AbortSignal.any([over.signal, signal]));
+  } finally {
+    cancel();
+  }
+}
+
+/**
+ * For work that may hang and cannot be aborted, such as access to a share or a name server. Returns the result of `wanted`, or
+ * `otherwise` after `timeoutMs`; then ignores `wanted`. Throws the error of `wanted`.
+ */
+export async function withTimeout<T>(
+  wanted: Promise<T>,
+  otherwise: T,
+  { clock, timeoutMs }: { readonly clock: Clock; readonly timeoutMs: number },
+): Promise<T> {
+  const decided = new AbortController();
+  const late = sleep(clock, timeoutMs, decided.signal).then(
+    () => otherwise,
+    () => otherwise,
+  );
+  try {
+    return await Promise.race([wanted, late]);
+  } finally {
+    decided.abort();
+    wanted.catch(() => undefined);
+  }
 }

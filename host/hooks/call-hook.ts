@@ -1,6 +1,6 @@
 /** Calls a hook: starts its program or posts to its URL, within a time limit. */
 import type { Clock } from "../../shared/clock.ts";
-import { deadline } from "../../shared/deadline.ts";
+import { withDeadline } from "../../shared/deadline.ts";
 import { formatDuration } from "../../shared/config/settings/duration.ts";
 import type { Env } from "../../shared/config/env-substitution.ts";
 import { reasonOf } from "../../shared/errors.ts";
@@ -18,16 +18,12 @@ interface CallHookDependencies {
 }
 
 export async function callHook(call: HookCall, dependencies: CallHookDependencies): Promise<HookOutcome> {
-  const late = new AbortController();
-  const cancel = deadline(dependencies.clock, call.timeoutMs, () => {
-    late.abort(new Error(`it did not end within ${formatDuration(Math.ceil(call.timeoutMs))}`));
-  });
+  const late = `it did not end within ${formatDuration(Math.ceil(call.timeoutMs))}`;
+  const limit = { clock: dependencies.clock, limitMs: call.timeoutMs, late, signal: call.signal };
   try {
-    return await act(call, dependencies, AbortSignal.any([late.signal, call.signal]));
+    return await withDeadline(limit, (signal) => act(call, dependencies, signal));
   } catch (error) {
     return { type: "failed", reason: reasonOf(error), output: "" };
-  } finally {
-    cancel();
   }
 }
 

@@ -2,7 +2,7 @@
  * Handles operators' messages about a whole host: decide, list the decisions, enrol again, drills. Reads the decisions before
  * any pool begins, and passes them to all parts of the host.
  */
-import { sleep, type Clock } from "../../shared/clock.ts";
+import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
@@ -16,6 +16,7 @@ import { standStillSoon } from "../control/stand-still.ts";
 import { DecisionLog } from "./decision-log.ts";
 import type { PoolScheduler } from "../runtime/pool-scheduler.ts";
 import type { OperationHandlers } from "../control/control-handlers.ts";
+import { withTimeout } from "../../shared/deadline.ts";
 
 export interface OperationsOptions {
   readonly self: NodeId;
@@ -71,12 +72,7 @@ export class Operations implements OperationHandlers {
 
   /** Reads the newest decisions, but waits only briefly for the vault. */
   async refreshInTime(): Promise<void> {
-    const looked = new AbortController();
-    try {
-      await Promise.race([this.#decisionLog.refresh(), sleep(this.#options.clock, REFRESH_TIMEOUT_MS, looked.signal)]);
-    } finally {
-      looked.abort();
-    }
+    await withTimeout(this.#decisionLog.refresh(), null, { clock: this.#options.clock, timeoutMs: REFRESH_TIMEOUT_MS });
   }
 
   // --- Messages

@@ -6,7 +6,7 @@ import { dirname, resolve } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import type { Env } from "../../shared/config/env-substitution.ts";
 import type { CommandLine } from "../../shared/config/settings/checks.ts";
-import { deadline } from "../../shared/deadline.ts";
+import { withDeadline } from "../../shared/deadline.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import { failureText, runCommand } from "../../shared/runtime/commands/run-command.ts";
@@ -92,20 +92,24 @@ export class AddressCommands {
   async #run(address: string, [program, ...args]: CommandLine, run: Pick<Run, "purpose" | "round">): Promise<void> {
     const { self, clock, env, file, onAnswer } = this.#options;
     this.#runs.set(address, { ...run, endedMs: null, failure: null, isElsewhere: false });
-    const late = new AbortController();
-    const cancel = deadline(clock, LIMIT_MS, () => late.abort(new Error(`it did not end within ${LIMIT_MS} ms`)));
     const folder = dirname(file);
     const action = run.purpose === "try" || run.purpose === "check" ? "try" : "move";
-    const outcome = await runCommand({
-      command: [program.startsWith(".") ? resolve(folder, program) : program, ...args, action, address, self],
-      folder,
-      env,
-      input: "",
+    const command: CommandLine = [
+      program.startsWith(".") ? resolve(folder, program) : program,
+      ...args,
+      action,
+      address,
+      self,
+    ];
+    const limit = {
       clock,
       limitMs: LIMIT_MS,
-      signal: AbortSignal.any([late.signal, this.#stopping.signal]),
-    });
-    cancel();
+      late: `it did not end within ${LIMIT_MS} ms`,
+      signal: this.#stopping.signal,
+    };
+    const outcome = await withDeadline(limit, (signal) =>
+      runCommand({ command, folder, env, input: "", clock, limitMs: LIMIT_MS, signal }),
+    );
     if (!this.#runs.has(address)) return;
     // A holder whose command cannot say where the address leads still has it.
     const failure = outcome.type === "failed" && run.purpose !== "check" ? failureText(outcome) : null;

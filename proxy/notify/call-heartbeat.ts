@@ -1,7 +1,7 @@
 /** Calls the URL that must be called while all is well. */
 import type { Clock } from "../../shared/clock.ts";
 import type { HiddenText } from "../../shared/config/settings/hidden-text.ts";
-import { deadline } from "../../shared/deadline.ts";
+import { withDeadline } from "../../shared/deadline.ts";
 import { callUrl } from "../../shared/net/call-url.ts";
 
 /** Returns why it failed; `null`: the service has heard it. Never rejects, and ends in time. */
@@ -11,10 +11,7 @@ const LIMIT_MS = 20_000;
 
 export const heartbeatCaller =
   (clock: Clock): CallHeartbeat =>
-  async (url, signal) => {
-    const late = new AbortController();
-    const cancel = deadline(clock, LIMIT_MS, () => late.abort(new Error("it did not answer in time")));
-    const failure = await callUrl({ url: url.reveal(), method: "GET", signal: AbortSignal.any([late.signal, signal]) });
-    cancel();
-    return failure;
-  };
+  (url, stop) =>
+    withDeadline({ clock, limitMs: LIMIT_MS, signal: stop }, (signal) =>
+      callUrl({ url: url.reveal(), method: "GET", signal }),
+    );

@@ -1,7 +1,7 @@
 /** Sends one message to one place: by mail, to a webhook or to a topic of ntfy. */
 import type { Clock } from "../../shared/clock.ts";
 import type { NotifyConfig } from "../../shared/config/settings/config.ts";
-import { deadline } from "../../shared/deadline.ts";
+import { withDeadline } from "../../shared/deadline.ts";
 import { reasonOf } from "../../shared/errors.ts";
 import { sha256 } from "../../shared/hash.ts";
 import { callUrl } from "../../shared/net/call-url.ts";
@@ -20,16 +20,9 @@ const MAX_REASON = 300;
 export const noticeSender =
   (clock: Clock): SendNotice =>
   async (way, text, signal) => {
-    const late = new AbortController();
-    const cancel = deadline(clock, LIMIT_MS[way.type], () => late.abort(new Error("it did not answer in time")));
-    try {
-      const failure = await send(way, text, AbortSignal.any([late.signal, signal]));
-      return failure && withoutSecrets(failure, way);
-    } catch (error) {
-      return withoutSecrets(reasonOf(error), way);
-    } finally {
-      cancel();
-    }
+    const limit = { clock, limitMs: LIMIT_MS[way.type], signal };
+    const failure = await withDeadline(limit, (limited) => send(way, text, limited)).catch(reasonOf);
+    return failure && withoutSecrets(failure, way);
   };
 
 /** Names the place for people. The path of a URL is its secret. */

@@ -7,7 +7,7 @@ import { networkInterfaces } from "node:os";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { isLoopback, isWildcard } from "../../../shared/net/address.ts";
-import { withTimeout } from "./with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 
 export interface Machine {
   /** Addresses of the machine's interfaces. */

@@ -8,7 +8,7 @@ import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { RevisionLog } from "../../../shared/formats/revisions/revision-log.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
 

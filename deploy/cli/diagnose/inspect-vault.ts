@@ -12,7 +12,7 @@ import { isImportMark } from "../../../host/store/import-mark.ts";
 import { knownPools, unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import type { HostReply } from "../cluster/cluster-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import { fenceHistory } from "../vault-reader/fence-history.ts";
 import { nextStatusFile } from "../vault-reader/next-status-file.ts";
 import { vaultPlace, withVault, type OpenVault } from "../vault-reader/open-vault.ts";

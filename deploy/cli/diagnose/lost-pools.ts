@@ -7,7 +7,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import type { ClusterStatus } from "../cluster/cluster-status.ts";
 import { withClient } from "../cluster/with-client.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
 

@@ -3,7 +3,7 @@ import { stat, statfs } from "node:fs/promises";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { accessProblem, userOf, type User } from "../../../shared/vault/access-problem.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import type { DiskFacts, MachineFacts } from "./findings/facts.ts";
 
 const PATIENCE_MS = 2000;

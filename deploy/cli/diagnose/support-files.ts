@@ -7,7 +7,7 @@ import { isFolder, placeLabel } from "../../../shared/vault/vault-place.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { NodeSockets, Sockets } from "../../../shared/net/sockets.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import type { Address } from "../../../shared/net/address.ts";
 import { askNode } from "../cluster/ask-json.ts";
 

@@ -6,7 +6,7 @@ import { readLargeCommits } from "../../../shared/formats/receipt/large-commit-f
 import type { PoolId } from "../../../shared/ids.ts";
 import type { LargeCommit } from "../../../shared/wire/large-commit.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import { fenceHistory } from "../vault-reader/fence-history.ts";
 import { withVault, type OpenVault } from "../vault-reader/open-vault.ts";
 import { choosePools } from "../vault-reader/pool-files.ts";

@@ -1,14 +1,14 @@
 /** `hotspare pool list`: shows each pool, its primary, the hosts that could take it over, or why no host serves it. */
 import type { Command } from "commander";
 import type { Config, Route } from "../../../shared/config/settings/config.ts";
-import { type CommandContext, type ConfigOption, type JsonOption } from "../terminal/command.ts";
+import type { CommandContext, ConfigOption, JsonOption } from "../terminal/command.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { poolRows, type PoolRow } from "../cluster/pool-row.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import type { ClusterClient, ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
 import { unconfiguredAdvice, unconfiguredText } from "../vault-reader/unconfigured-text.ts";
 import { knownPools, unconfiguredPools, type UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";

@@ -16,7 +16,7 @@ import { vaultKeysFolder, type VaultFolder } from "../../../shared/vault/layout.
 import { openVault } from "../../../shared/vault/open/open-vault.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { isFolder, placeLabel, vaultPlaceOf } from "../../../shared/vault/vault-place.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import type { CommandContext } from "../terminal/command.ts";
 
 const AGAIN_MS = 500;

@@ -3,7 +3,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 import { fenceHistory } from "../vault-reader/fence-history.ts";
 import { withVault, type OpenVault } from "../vault-reader/open-vault.ts";
 import { takeoverHistory, type PastTakeover } from "../vault-reader/takeover-history.ts";

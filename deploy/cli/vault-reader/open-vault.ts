@@ -10,7 +10,7 @@ import { checkVaultIdentity, type VaultIdentity } from "../../../shared/vault/va
 import { placeLabel, vaultPlaceOf } from "../../../shared/vault/vault-place.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
-import { withTimeout } from "../cluster/with-timeout.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
 
 export interface OpenVault {
   readonly vault: ThreadedVault;

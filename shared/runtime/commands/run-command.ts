@@ -7,9 +7,10 @@ import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { resolve as resolvePath } from "node:path";
-import { sleep, type Clock } from "../../clock.ts";
+import type { Clock } from "../../clock.ts";
 import type { CommandLine } from "../../config/settings/checks.ts";
 import { reasonOf } from "../../errors.ts";
+import { withTimeout } from "../../deadline.ts";
 
 export type CommandOutcome =
   | { readonly type: "done"; readonly output: string }
@@ -44,7 +45,8 @@ export async function runCommand(run: CommandRun): Promise<CommandOutcome> {
   // The process may end without reading its input.
   child.stdin?.on("error", () => undefined).end(run.input);
   const failure = await ended(child, run);
-  if (child.exitCode !== null || child.signalCode !== null) await within(closed, LAST_WORDS_MS, run.clock);
+  if (child.exitCode !== null || child.signalCode !== null)
+    await withTimeout(closed, undefined, { clock: run.clock, timeoutMs: LAST_WORDS_MS });
   for (const stream of child.stdio) stream?.destroy();
   return failure === null
     ? { type: "done", output: output.text }
@@ -91,12 +93,6 @@ function exitText(code: number, { command: [program], folder, env }: CommandRun)
 
 const SIGNALLED = 128;
 const NOT_FOUND = 127;
-
-async function within(event: Promise<unknown>, timeoutMs: number, clock: Clock): Promise<void> {
-  const abort = new AbortController();
-  await Promise.race([event, sleep(clock, timeoutMs, abort.signal).catch(() => undefined)]);
-  abort.abort();
-}
 
 function killGroup({ pid }: ChildProcess): void {
   if (pid === undefined) return;
