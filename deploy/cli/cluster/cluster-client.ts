@@ -3,7 +3,7 @@
  * from every machine that reaches the hosts, with or without proxies.
  */
 import type { Clock } from "../../../shared/clock.ts";
-import { type Config, type HostConfig, type ProxyConfig } from "../../../shared/config/settings/config.ts";
+import type { Config, HostConfig, ProxyConfig } from "../../../shared/config/settings/config.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
@@ -27,8 +27,7 @@ import type { CommandContext } from "../terminal/command.ts";
 import { clockReason, openCommandClient, sendError } from "./command-client.ts";
 import { openCommandNetworks } from "./command-networks.ts";
 import { currentOperator } from "./current-operator.ts";
-import type { Address } from "../../../shared/net/address.ts";
-import { formatAddress } from "../../../shared/net/address.ts";
+import { formatAddress, type Address } from "../../../shared/net/address.ts";
 
 /** The report of one host, or why there is none. */
 export type HostReply =
@@ -269,6 +268,16 @@ const READING_MS = 2;
 
 export const poolEntryIn = (report: HostReport, pool: PoolId): PoolReport | null =>
   report.pools.find((entry) => entry.pool === pool) ?? null;
+
+/** Returns what that host reports of the pool; `null`: it does not answer, or lacks the pool. */
+export function poolEntryAt(
+  { hosts }: Pick<ClusterSnapshot, "hosts">,
+  id: string | null,
+  pool: PoolId,
+): PoolReport | null {
+  const report = hosts.find(({ host }) => host.id === id)?.report ?? null;
+  return report && poolEntryIn(report, pool);
+}
 
 type ServingHost = Extract<HostReply, { reason: null }>;
 

@@ -7,20 +7,13 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { RevisionLog } from "../../../shared/formats/revisions/revision-log.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
-import { withTimeout } from "../../../shared/deadline.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { withVault } from "../vault-reader/open-vault.ts";
-
-const PATIENCE_MS = 5000;
+import { glanceAtVault } from "../vault-reader/open-vault.ts";
 
 /** Returns a warning; `null`: there is no such pool, or the vault does not answer this machine in time. Never throws. */
 export async function replacedPools(config: Config, { clock }: CommandContext): Promise<string | null> {
   if (config.vault.id === null) return null;
-  const own = await nodesOnThisMachine(config, thisMachine(clock));
-  const host = config.hosts.find(({ id }) => own.has(id))?.id;
-  const look = withVault(config, { host, clock }, ({ vault }) => compare(config, vault));
-  return await withTimeout(look, null, { clock, timeoutMs: PATIENCE_MS }).catch(() => null);
+  return await glanceAtVault(config, clock, (vault) => compare(config, vault), null);
 }
 
 async function compare(config: Config, vault: Vault): Promise<string | null> {

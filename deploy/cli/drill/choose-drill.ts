@@ -7,10 +7,9 @@ import type { Drill } from "../../../shared/formats/drills/drill.ts";
 import { exclusionReason, maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { brokenProgram, failureText } from "../../../shared/wire/program-report.ts";
-import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { releaseOf } from "../../../shared/wire/release-name.ts";
 import { spanText } from "../../../proxy/status/time-text.ts";
-import { poolEntryIn, type ClusterSnapshot } from "../cluster/cluster-client.ts";
+import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { catchUpStatus } from "../node/catch-up.ts";
 import type { PoolForecast } from "../takeover/forecast.ts";
 import { forecastLoss, type KnownCluster } from "../takeover/forecast-loss.ts";
@@ -98,11 +97,7 @@ function poolObstacle(forecast: PoolForecast, kind: Drill["kind"], { config, sna
     const reasons = heirs.flatMap(({ host, fit, because }) => (fit || host === primary ? [] : [`${host}: ${because}`]));
     return `no host would take pool ${pool} over: ${[...remarks, ...reasons].join("; ") || "there is no other one"}`;
   }
-  const entryAt = (id: NodeId | null): PoolReport | null => {
-    const report = snapshot.hosts.find(({ host }) => host.id === id)?.report;
-    return report ? poolEntryIn(report, pool) : null;
-  };
-  const [now, next] = [entryAt(primary), entryAt(successor)];
+  const [now, next] = [poolEntryAt(snapshot, primary, pool), poolEntryAt(snapshot, successor, pool)];
   const broken = now && brokenProgram(now);
   if (broken !== null) return `pool ${pool} has a problem on ${primary}: ${broken}`;
   const doubt = failureText(next, "there") ?? next?.untried ?? next?.shortage;

@@ -1,22 +1,17 @@
 /** `hotspare pool list`: shows each pool, its primary, the hosts that could take it over, or why no host serves it. */
 import type { Command } from "commander";
-import type { Config, Route } from "../../../shared/config/settings/config.ts";
+import type { Route } from "../../../shared/config/settings/config.ts";
 import type { CommandContext, ConfigOption, JsonOption } from "../terminal/command.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { poolRows, type PoolRow } from "../cluster/pool-row.ts";
 import { safeText } from "../terminal/safe-text.ts";
-import type { ClusterClient, ClusterSnapshot } from "../cluster/cluster-client.ts";
+import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
-import { withTimeout } from "../../../shared/deadline.ts";
-import { withVault } from "../vault-reader/open-vault.ts";
+import { glanceAtVault } from "../vault-reader/open-vault.ts";
 import { unconfiguredAdvice, unconfiguredText } from "../vault-reader/unconfigured-text.ts";
-import { knownPools, unconfiguredPools, type UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";
+import { knownPools, unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 
 type ListOptions = ConfigOption & JsonOption;
-
-/** The share may hang. */
-const PATIENCE_MS = 5000;
 
 export function registerPoolList(group: Command, context: CommandContext): void {
   const command = group
@@ -28,7 +23,14 @@ export function registerPoolList(group: Command, context: CommandContext): void 
 async function run(client: ClusterClient, { json }: ListOptions, context: CommandContext): Promise<void> {
   const snapshot = await client.requireSnapshot();
   const pools = poolRows(client.config, snapshot);
-  const unconfigured = await findUnconfigured(client.config, snapshot, context);
+  const known = knownPools(client.config, snapshot.decisions);
+  // The hosts have answered, even if this machine does not reach the vault.
+  const unconfigured = await glanceAtVault(
+    client.config,
+    context.clock,
+    (vault) => unconfiguredPools(vault, known),
+    [],
+  );
   context.print(json ? JSON.stringify({ pools, unconfigured }) : tableOf(pools));
   if (json) return;
   for (const pool of unconfigured) {
@@ -38,20 +40,6 @@ async function run(client: ClusterClient, { json }: ListOptions, context: Comman
       : unconfiguredAdvice(pool, null, client.config.vault.directory);
     context.warn(`${unconfiguredText(pool)}. To do: ${advice}`);
   }
-}
-
-/** Returns none if this machine does not reach the vault, because the hosts have answered all the same. */
-async function findUnconfigured(
-  config: Config,
-  { decisions }: ClusterSnapshot,
-  { clock }: CommandContext,
-): Promise<readonly UnconfiguredPool[]> {
-  const own = await nodesOnThisMachine(config, thisMachine(clock));
-  const host = config.hosts.find(({ id }) => own.has(id))?.id;
-  const look = withVault(config, { host, clock }, ({ vault }) =>
-    unconfiguredPools(vault, knownPools(config, decisions)),
-  );
-  return await withTimeout(look, [], { clock, timeoutMs: PATIENCE_MS }).catch(() => []);
 }
 
 const tableOf = (pools: readonly PoolRow[]): string =>

@@ -3,7 +3,13 @@ import { sleep } from "../../../shared/clock.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { brokenProgram } from "../../../shared/wire/program-report.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
-import { findServing, poolEntryIn, type ClusterClient, type ClusterSnapshot } from "../cluster/cluster-client.ts";
+import {
+  findServing,
+  poolEntryIn,
+  poolEntryAt,
+  type ClusterClient,
+  type ClusterSnapshot,
+} from "../cluster/cluster-client.ts";
 
 export interface FirstAnswer {
   /** How long clients waited for it. */
@@ -63,8 +69,7 @@ interface Look {
 function programAt(snapshot: ClusterSnapshot, pool: PoolId, { owner, epoch }: Term): Look {
   const serving = findServing(snapshot, pool);
   const entry = serving && poolEntryIn(serving.report, pool);
-  const own = snapshot.hosts.find(({ host }) => host.id === owner)?.report ?? null;
-  const failed = (own && poolEntryIn(own, pool)?.program?.failed?.reason) ?? null;
+  const failed = poolEntryAt(snapshot, owner, pool)?.program?.failed?.reason ?? null;
   if (serving === null || entry === null || (entry.fence?.epoch ?? 0) < epoch)
     return { type: "unserved", problem: null, text: "No host serves it now" };
   const { program } = entry;

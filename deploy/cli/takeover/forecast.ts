@@ -26,7 +26,13 @@ import { candidates } from "../../../proxy/core/failover/candidates.ts";
 import { newHostHealth, type HostHealth } from "../../../proxy/core/health/host-health.ts";
 import type { StandbyVote } from "../../../proxy/core/failover/pool-view.ts";
 import { failoverSettings } from "../../../proxy/core/health/timing.ts";
-import { poolEntryIn, findServing, type ClusterSnapshot, type HostReply } from "../cluster/cluster-client.ts";
+import {
+  poolEntryIn,
+  findServing,
+  poolEntryAt,
+  type ClusterSnapshot,
+  type HostReply,
+} from "../cluster/cluster-client.ts";
 import { refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
 import { forecastProgram, type ProgramForecast } from "./program-forecast.ts";
 import type { MembersForecast } from "./members-forecast.ts";
@@ -126,8 +132,7 @@ function forecastPool(pool: PoolId, scenario: Course): PoolForecast {
 }
 
 function entriesPhase(pool: PoolId, successor: NodeId, { hosts }: ClusterSnapshot): PausePhase | null {
-  const report = hosts.find(({ host }) => host.id === successor)?.report ?? null;
-  const ms = report && poolEntryIn(report, pool)?.entriesMs;
+  const ms = poolEntryAt({ hosts }, successor, pool)?.entriesMs;
   return ms ? { what: "schema entries", ms, from: `their trial on ${successor}` } : null;
 }
 

@@ -2,8 +2,7 @@
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { failureText } from "../../../shared/wire/program-report.ts";
-import type { PoolReport } from "../../../shared/wire/reports.ts";
-import { findServing, poolEntryIn } from "../cluster/cluster-client.ts";
+import { findServing, poolEntryAt } from "../cluster/cluster-client.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { handOverPool, refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
 import {
@@ -39,7 +38,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const { config } = order.client;
     const start = programForecast(pool, successor as NodeId, { config, snapshot: order.snapshot }).start?.ms ?? 0;
     // A primary of 0.1.0 does not know what the new application must do first.
-    const { entriesMs = 0, untried } = entryAt(order, pool, successor) ?? {};
+    const { entriesMs = 0, untried } = poolEntryAt(order.snapshot, successor, pool) ?? {};
     if (untried !== undefined)
       throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
@@ -88,12 +87,7 @@ export const switchoverCommand = operationCommand(switchover);
 
 /** Returns why other hosts come before this one, although it can take over; `null`: its program has not failed there. */
 const failureAt = (order: Order, pool: PoolId, id: string): string | null =>
-  failureText(entryAt(order, pool, id), "there");
-
-function entryAt({ snapshot }: Order, pool: PoolId, id: string): PoolReport | null {
-  const report = snapshot.hosts.find(({ host }) => host.id === id)?.report ?? null;
-  return report && poolEntryIn(report, pool);
-}
+  failureText(poolEntryAt(order.snapshot, id, pool), "there");
 
 async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly dryRun: boolean }) {
   const { client, snapshot, options, context } = order;

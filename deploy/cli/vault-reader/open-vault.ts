@@ -11,6 +11,7 @@ import { placeLabel, vaultPlaceOf } from "../../../shared/vault/vault-place.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
+import type { Vault } from "../../../shared/vault/vault.ts";
 
 export interface OpenVault {
   readonly vault: ThreadedVault;
@@ -49,6 +50,22 @@ export async function withVault<T>(
   } finally {
     await vault.close();
   }
+}
+
+/** The share may hang, and a command that only adds a remark from it must still end. */
+const GLANCE_MS = 5000;
+
+/** Reads at the mount point of a host of this machine. Returns `otherwise` if the vault fails or is slow. */
+export async function glanceAtVault<T>(
+  config: Config,
+  clock: Clock,
+  read: (vault: Vault) => Promise<T>,
+  otherwise: T,
+): Promise<T> {
+  const own = await nodesOnThisMachine(config, thisMachine(clock));
+  const host = config.hosts.find(({ id }) => own.has(id))?.id;
+  const look = withVault(config, { host, clock }, ({ vault }) => read(vault));
+  return await withTimeout(look, otherwise, { clock, timeoutMs: GLANCE_MS }).catch(() => otherwise);
 }
 
 /** Returns a host of this machine if all of them have mount points of their own. */
