@@ -334,3 +334,12 @@ export function unreachable(value: never): never {
 function fill(message: string, details: ErrorDetails): string {
   return message.replaceAll(/\{(\w+)\}/g, (_, name: string) => String(details[name] ?? `(${name} unknown)`));
 }
+
+/** Turns an error of `run` into one with this code, and its text into the reason. */
+export function failingAs<T>(code: ErrorCode, details: Readonly<Record<string, string>>, run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    throw new HotspareError(code, { ...details, reason: reasonOf(error) }, { cause: error });
+  }
+}

@@ -19,6 +19,7 @@ import { followProxyEvents, type ProxyEvents } from "./proxy-events.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
+import { readCount } from "../terminal/option-values.ts";
 
 interface EventsOptions extends CommandOptions {
   readonly follow?: true;
@@ -37,7 +38,12 @@ export function eventsCommand(command: Command, context: CommandContext): void {
     )
     .option("--follow", "continue with new events, until Ctrl-C")
     .option("--since <time>", "only events of the last 1h, 30m, …", readSince)
-    .option("--limit <number>", `only the newest ones, up to this number; default: ${LIMIT}`, readLimit, LIMIT)
+    .option(
+      "--limit <number>",
+      `only the newest ones, up to this number; default: ${LIMIT}`,
+      (text) => readCount(text, MAX_LIMIT),
+      LIMIT,
+    )
     .option("--host <host>", "use this host's mount point of the vault");
   const example = ["hotspare events --since 1h", "hotspare events --follow --json"];
   configuredCommand(command, context, run, ...example);
@@ -134,10 +140,4 @@ function readSince(text: string): number {
   const ms = parseDuration(text);
   if (ms !== null && ms > 0) return ms;
   throw new InvalidArgumentError("Expected a duration such as 1h");
-}
-
-function readLimit(text: string): number {
-  const limit = /^\d{1,5}$/.test(text) ? Number(text) : 0;
-  if (limit >= 1 && limit <= MAX_LIMIT) return limit;
-  throw new InvalidArgumentError(`Expected a number from 1 to ${MAX_LIMIT}`);
 }

@@ -1,5 +1,5 @@
 /** `hotspare history`: shows every failover of a pool, from fences and receipts in the vault. Works without running nodes. */
-import { InvalidArgumentError, type Command } from "commander";
+import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
@@ -20,6 +20,7 @@ import { withVault, type OpenVault, type VaultChoice } from "../vault-reader/ope
 import { choosePoolIn } from "../vault-reader/pool-files.ts";
 import { takeoverHistory, type PastTakeover } from "../vault-reader/takeover-history.ts";
 import { formatTime } from "../terminal/format-time.ts";
+import { readCount } from "../terminal/option-values.ts";
 
 interface HistoryOptions extends CommandOptions, PoolOption, VaultChoice {
   readonly epoch?: number;
@@ -34,7 +35,7 @@ interface History {
 export function historyCommand(command: Command, context: CommandContext): void {
   command
     .description("Shows every takeover of a pool, newest first: host, time, cause, author of the order, and duration.")
-    .option("--epoch <number>", "show the whole receipt of this epoch", readEpoch)
+    .option("--epoch <number>", "show the whole receipt of this epoch", (text) => readCount(text))
     .option("--host <host>", "use this host's mount point of the vault");
   configuredCommand(withPool(command), context, run, "hotspare history --config hotspare.yaml");
 }
@@ -74,10 +75,4 @@ function tableOf(takeovers: readonly PastTakeover[]): string {
     safeText(causeText(takeover.cause, takeover.deposed?.owner ?? "the primary")),
   ]);
   return plainTable(["epoch", "slot", "when", "owner", "reason", "ordered by", "ms", "cause"], rows);
-}
-
-function readEpoch(text: string): number {
-  const epoch = /^\d{1,15}$/.test(text) ? Number(text) : 0;
-  if (epoch >= 1) return epoch;
-  throw new InvalidArgumentError("Expected a number from 1 on");
 }

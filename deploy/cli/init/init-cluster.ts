@@ -14,7 +14,7 @@ import { parseConfig } from "../../../shared/config/parse-config.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { editConfig, editText, setKey } from "../../../shared/live-config/write-config.ts";
-import { HotspareError, reasonOf, type ErrorCode } from "../../../shared/errors.ts";
+import { failingAs } from "../../../shared/errors.ts";
 import type { VaultId } from "../../../shared/ids.ts";
 import { placeLabel } from "../../../shared/vault/vault-place.ts";
 import { inspectVault, makeVault, type FoundVault, type VaultTools } from "./init-vault.ts";
@@ -63,7 +63,7 @@ export async function missingParts(options: InitOptions): Promise<readonly strin
  */
 export async function initCluster(options: InitOptions): Promise<Initialised> {
   const file = resolve(options.file);
-  attempt("HS_CONFIG_UNWRITABLE", { file }, () => createFolder(dirname(file), SHARED_FOLDER));
+  failingAs("HS_CONFIG_UNWRITABLE", { file }, () => createFolder(dirname(file), SHARED_FOLDER));
   const lock = await lockConfig(file);
   try {
     const made = await missingParts(options);
@@ -116,7 +116,7 @@ function missingSecret(secret: SecretSource, env: Env): string | null {
 /** Does not replace a symbolic link to a missing file. */
 function makeSecret(file: string, { random, env }: InitOptions): void {
   const text = `${random.bytes(SECRET_BYTES).toString("hex")}\n`;
-  attempt("HS_SECRET_UNWRITABLE", { file }, () => {
+  failingAs("HS_SECRET_UNWRITABLE", { file }, () => {
     createFolder(dirname(file), PRIVATE_FOLDER);
     createFile(file, { text, mode: PRIVATE_FILE });
   });
@@ -125,19 +125,11 @@ function makeSecret(file: string, { random, env }: InitOptions): void {
 
 function makeConfig(file: string, template: string, id: VaultId | null): void {
   const text = id === null ? template : editText(template, (document) => setKey(document, ["vault", "id"], id));
-  attempt("HS_CONFIG_UNWRITABLE", { file }, () => createFile(file, { text, mode: SHARED_FILE }));
+  failingAs("HS_CONFIG_UNWRITABLE", { file }, () => createFile(file, { text, mode: SHARED_FILE }));
 }
 
 /** If the cluster exists, other machines have the secret already. */
 function describeSecret(file: string, { config: { vault }, vault: found }: Found): string {
   const isNew = found === "none" && vault.id === null && vault.members.length === 0;
   return isNew ? `the secret ${file}` : `the secret ${file} (${ANOTHER_SECRET})`;
-}
-
-function attempt(code: ErrorCode, details: Readonly<Record<string, string>>, run: () => void): void {
-  try {
-    run();
-  } catch (error) {
-    throw new HotspareError(code, { ...details, reason: reasonOf(error) }, { cause: error });
-  }
 }

@@ -1,10 +1,11 @@
 /** `hotspare token`: creates a token for spaces or for an operator, and prints the configuration entry that accepts it. Changes nothing. */
-import { InvalidArgumentError, type Command } from "commander";
+import type { Command } from "commander";
 import { clusterName, oneOf, someOf, spaceNames, type Check } from "../../../shared/config/settings/checks.ts";
 import { RIGHTS, type Right } from "../../../shared/config/settings/token-settings.ts";
 import { ROLES, type OperatorRole } from "../../../shared/config/settings/operator-settings.ts";
 import { withExample, withJson, type CommandContext, type JsonOption } from "../terminal/command.ts";
 import { makeSpaceToken, operatorEntryText, tokenEntryText } from "./make-token.ts";
+import { readChecked } from "../terminal/option-values.ts";
 
 interface TokenOptions extends JsonOption {
   readonly spaces: readonly string[];
@@ -17,7 +18,7 @@ export function tokenCommand(command: Command, { random, print }: CommandContext
     .description(
       "Creates a token for spaces, or with --role for a person or program that uses the page and the admin API from another machine. Prints the configuration entry that accepts it. Changes nothing.",
     )
-    .argument("<id>", "name of the token, for people", (text) => checked(clusterName, text))
+    .argument("<id>", "name of the token, for people", (text) => readChecked(clusterName, text))
     .option(
       "--spaces <names>",
       "names of spaces, separated by commas; a final * stands for any ending",
@@ -29,7 +30,7 @@ export function tokenCommand(command: Command, { random, print }: CommandContext
       "write",
     ])
     .option("--role <role>", `for an operator instead of spaces: ${ROLES.join(" or ")}`, (text) =>
-      checked(oneOf(...ROLES), text),
+      readChecked(oneOf(...ROLES), text),
     );
   withExample(withJson(command), "hotspare token shop --spaces 'shop-*,news' --rights read,write").action(
     (id: string, { spaces, rights, role, json }: TokenOptions) => {
@@ -54,10 +55,4 @@ Add this to the list tokens of hotspare.yaml on every machine:
 const listed =
   <T>(check: Check<T>) =>
   (text: string): T =>
-    checked(check, text.split(","));
-
-function checked<T>(check: Check<T>, given: string | readonly string[]): T {
-  const value = check.parse(given);
-  if (value === undefined) throw new InvalidArgumentError(`Expected ${check.accepted}`);
-  return value;
-}
+    readChecked(check, text.split(","));

@@ -19,6 +19,7 @@ import { jobChanges, noJob, type JobChange } from "./job-changes.ts";
 import { heldText } from "./job-problems.ts";
 import { listJobs, MOST_LISTED, readJobs, type JobList, type PoolJobs } from "./pool-jobs.ts";
 import { showJob, shownJson, showText } from "./show-job.ts";
+import { readCount } from "../terminal/option-values.ts";
 
 type Word = keyof typeof jobChanges;
 
@@ -50,12 +51,6 @@ function readSubject(text: string): string {
   return text;
 }
 
-function readLimit(text: string): number {
-  const limit = Number(text);
-  if (/^\d+$/.test(text) && limit >= 1 && limit <= MOST_LISTED) return limit;
-  throw new InvalidArgumentError(`Expected a number from 1 to ${MOST_LISTED}`);
-}
-
 const keyOf = (word: Word): string => new Option(`--${word}`).attributeName();
 
 export function jobsCommand(command: Command, context: CommandContext): void {
@@ -65,7 +60,12 @@ export function jobsCommand(command: Command, context: CommandContext): void {
     .addOption(
       new Option("--show <id>", "show this job with its data and its error").argParser(readSubject).conflicts("list"),
     )
-    .option("--limit <number>", `with --list: show up to this number; default: ${LISTED}`, readLimit, LISTED);
+    .option(
+      "--limit <number>",
+      `with --list: show up to this number; default: ${LISTED}`,
+      (text) => readCount(text, MOST_LISTED),
+      LISTED,
+    );
   for (const [at, [word, { title, isFor }]] of CHANGES.entries()) {
     const earlier = ["list", "show", ...CHANGES.slice(0, at).map(([other]) => keyOf(other))];
     const flags = `--${word} <${isFor === null ? "id" : "name"}>`;

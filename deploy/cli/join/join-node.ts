@@ -15,15 +15,14 @@ import { readSecretEntries } from "../../../shared/config/read-secret.ts";
 import { parseSecretText, type SecretEntries } from "../../../shared/config/secret-text.ts";
 import { editConfig, editText } from "../../../shared/live-config/write-config.ts";
 import { editMembership } from "../../../shared/live-config/write-membership.ts";
-import { HotspareError, isHotspareError, reasonOf, type ErrorCode } from "../../../shared/errors.ts";
+import { HotspareError, isHotspareError, failingAs } from "../../../shared/errors.ts";
 import type { Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import { checkVaultIdentity } from "../../../shared/vault/vault-identity.ts";
 import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
 import { formatMembersPlace, isOnMembers, parseMembersPlace } from "../../../shared/vault/members-place.ts";
 import { probeVault } from "../../../shared/vault/probe-vault.ts";
 import type { JoinBundle } from "../../../shared/wire/join-messages.ts";
-import type { ClusterClient } from "../cluster/cluster-client.ts";
-import { unreachableError, type ClusterSnapshot } from "../cluster/cluster-client.ts";
+import { unreachableError, type ClusterClient, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
 import { requestJoinBundle, type JoinBundleRequest } from "./request-join-bundle.ts";
@@ -172,7 +171,7 @@ interface FilesToWrite extends JoinOptions {
 /** Writes the secret first, so that an existing configuration shows that everything before it exists. */
 async function writeFiles(writing: FilesToWrite, context: CommandContext): Promise<readonly string[]> {
   const { file } = writing;
-  attempt("HS_CONFIG_UNWRITABLE", { file }, () => createFolder(dirname(file), SHARED_FOLDER));
+  failingAs("HS_CONFIG_UNWRITABLE", { file }, () => createFolder(dirname(file), SHARED_FOLDER));
   const lock = await lockConfig(file);
   try {
     refuseOther(writing, context);
@@ -193,7 +192,7 @@ function writeSecret({ config, welcome, secret }: FilesToWrite, { env }: Command
   if ("env" in config.secret || welcome.secret === null) return [];
   const { file } = config.secret;
   const { secret: text } = welcome;
-  const made = attempt("HS_SECRET_UNWRITABLE", { file }, () => {
+  const made = failingAs("HS_SECRET_UNWRITABLE", { file }, () => {
     createFolder(dirname(file), PRIVATE_FOLDER);
     return createFile(file, { text, mode: PRIVATE_FILE });
   });
@@ -207,7 +206,7 @@ function writeSecret({ config, welcome, secret }: FilesToWrite, { env }: Command
 function writeVaultKey({ config, newcomer, welcome: { vaultKey: text } }: FilesToWrite): readonly string[] {
   const { key: file } = config.vault;
   if (file === null || text === undefined || newcomer.host === null) return [];
-  const made = attempt("HS_SECRET_UNWRITABLE", { file }, () => {
+  const made = failingAs("HS_SECRET_UNWRITABLE", { file }, () => {
     createFolder(dirname(file), PRIVATE_FOLDER);
     return createFile(file, { text, mode: PRIVATE_FILE });
   });
@@ -218,7 +217,7 @@ function writeVaultKey({ config, newcomer, welcome: { vaultKey: text } }: FilesT
 
 function writeConfig({ file, text, newcomer, snapshot }: FilesToWrite, context: CommandContext, lock: ConfigLock) {
   const { env } = context;
-  const made = attempt("HS_CONFIG_UNWRITABLE", { file }, () => createFile(file, { text, mode: SHARED_FILE }));
+  const made = failingAs("HS_CONFIG_UNWRITABLE", { file }, () => createFile(file, { text, mode: SHARED_FILE }));
   if (made) return [`the configuration ${file}`];
   const own = loadConfig(file, env);
   const draft = newcomer.draft(own, snapshot.decisions);
@@ -242,11 +241,3 @@ async function register(client: ClusterClient, newcomer: NewNode, first: Cluster
 
 const occupied = (file: string, reason: string): HotspareError =>
   new HotspareError("HS_CONFIG_UNWRITABLE", { file, reason: `${reason}. Nothing was overwritten` });
-
-function attempt<T>(code: ErrorCode, details: Readonly<Record<string, string>>, run: () => T): T {
-  try {
-    return run();
-  } catch (error) {
-    throw new HotspareError(code, { ...details, reason: reasonOf(error) }, { cause: error });
-  }
-}

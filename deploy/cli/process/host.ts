@@ -1,5 +1,5 @@
 /** `hotspare host`: runs one host, or one application alone, in the foreground of this process. */
-import { InvalidArgumentError, type Command } from "commander";
+import type { Command } from "commander";
 import { SETTINGS } from "../../../shared/config/settings/settings.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
@@ -8,6 +8,7 @@ import { withConfig, withExample, type CommandContext, type ConfigOption } from 
 import { nodeConfig } from "./node-config.ts";
 import { stopWithParent } from "./stop-with-parent.ts";
 import { runStandalone, type StandaloneChoice } from "./run-standalone.ts";
+import { readChecked } from "../terminal/option-values.ts";
 
 interface HostOptions extends ConfigOption, Partial<StandaloneChoice> {
   readonly id?: string;
@@ -67,18 +68,9 @@ function standaloneOf({ id, app, data, listen, trust, worker, workers }: HostOpt
   };
 }
 
-function readWorkers(text: string): number {
-  const { accepted, parse } = SETTINGS["pools[].workers.count"].check;
-  const count = parse(text);
-  if (count === undefined) throw new InvalidArgumentError(`Expected ${accepted}`);
-  return count;
-}
+const readWorkers = (text: string): number => readChecked(SETTINGS["pools[].workers.count"].check, text);
 
-function readTrust(text: string): readonly string[] {
-  const { accepted, parse } = SETTINGS["proxies[].trust"].check;
-  const addresses = parse(text.split(/[\s,]+/));
-  if (addresses === undefined) throw new InvalidArgumentError(`Expected ${accepted}`);
-  return addresses;
-}
+const readTrust = (text: string): readonly string[] =>
+  readChecked(SETTINGS["proxies[].trust"].check, text.split(/[\s,]+/));
 
 const misused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });
