@@ -21,6 +21,7 @@ import type { Batch, Store, Write } from "../store/store.ts";
 import { QUEUE_BOUNDS, WriteQueue } from "./write-queue.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
+import { PoolListeners } from "./pool-listeners.ts";
 
 export interface StandalonePoolOptions {
   readonly id: PoolId;
@@ -44,12 +45,7 @@ export class StandalonePool implements PoolAccess {
   readonly #clock: Clock;
   readonly #fatal: (error: HotspareError) => void;
   readonly #queue: WriteQueue;
-  readonly #listeners: Record<PoolEvent, Set<() => void>> = {
-    primary: new Set(),
-    standby: new Set(),
-    change: new Set(),
-  };
-  readonly #applied = new Set<AppliedListener>();
+  readonly #listeners: PoolListeners;
   readonly #startMs: number;
   readonly #startLogTimeMs: number;
   #head: Head;
@@ -75,6 +71,7 @@ export class StandalonePool implements PoolAccess {
     this.id = id;
     this.#store = store;
     this.#clock = clock;
+    this.#listeners = new PoolListeners(clock);
     this.#fatal = fatal;
     this.#head = head;
     this.#queue = new WriteQueue(QUEUE_BOUNDS, () => this.#schedule());
@@ -120,7 +117,7 @@ export class StandalonePool implements PoolAccess {
 
   /** Tells the listeners that were added after the start that this host is the primary. */
   announce(): void {
-    this.#tell("primary");
+    this.#listeners.emit("primary");
   }
 
   /**
@@ -128,17 +125,15 @@ export class StandalonePool implements PoolAccess {
    * `close`.
    */
   retire(): void {
-    this.#tell("standby");
+    this.#listeners.emit("standby");
   }
 
   on(event: PoolEvent, listener: () => void): () => void {
-    this.#listeners[event].add(listener);
-    return () => this.#listeners[event].delete(listener);
+    return this.#listeners.on(event, listener);
   }
 
   onApplied(listener: AppliedListener): () => void {
-    this.#applied.add(listener);
-    return () => this.#applied.delete(listener);
+    return this.#listeners.onApplied(listener);
   }
 
   /** Finishes the waiting writes, then closes the store. Idempotent. */
@@ -169,8 +164,8 @@ export class StandalonePool implements PoolAccess {
       const changed = this.#commitOrForget(batch, logTimeMs);
       settleGroup(group, outcomes);
       if (changed) {
-        this.#tellApplied(operations);
-        this.#tell("change");
+        this.#listeners.applied(operations);
+        this.#listeners.emit("change");
       }
       this.#store.trimWal();
     } catch (error) {
@@ -197,20 +192,12 @@ export class StandalonePool implements PoolAccess {
   #commitOperations(operations: readonly Operation[]): void {
     const batch = this.#store.beginOperations(operations);
     this.#commit(batch, headAfter(this.#head, 0, this.logTimeMs));
-    this.#tellApplied(batch.operations);
+    this.#listeners.applied(batch.operations);
   }
 
   #commit(batch: Pick<Batch, "commit">, head: Head): void {
     batch.commit(head);
     this.#head = head;
-  }
-
-  #tellApplied(operations: readonly Operation[]): void {
-    for (const listener of this.#applied) listener(operations);
-  }
-
-  #tell(event: PoolEvent): void {
-    for (const listener of this.#listeners[event]) listener();
   }
 
   #fail(group: Group, cause: unknown): void {

@@ -48,7 +48,7 @@ import type { LocalState } from "./local-state.ts";
 import { persistOwnRelease } from "./persist-own-release.ts";
 import { ReplicaEffects } from "./replica-effects.ts";
 import type { ReplicaHooks } from "./replica-hooks.ts";
-import { ReplicaListeners, type ReplicaNotification as ListenedEvent } from "./replica-listeners.ts";
+import { PoolListeners, type ListenedEvent } from "../commit/pool-listeners.ts";
 import { ReplicaLog } from "./replica-log.ts";
 import { orderOf, TakeoverOrders } from "./takeover-orders.ts";
 import { refusalText, reportOf, workOf } from "./replica-report.ts";
@@ -122,7 +122,7 @@ export class Replica implements PoolAccess {
   readonly #leadershipCheck: LeadershipCheck;
   readonly #replicaLog: ReplicaLog;
   readonly #effects: ReplicaEffects;
-  readonly #listeners: ReplicaListeners;
+  readonly #listeners: PoolListeners;
   readonly #orders = new TakeoverOrders();
   readonly #ticks: ReplicaTicks;
   readonly #abort = new AbortController();
@@ -150,7 +150,7 @@ export class Replica implements PoolAccess {
     this.id = options.id;
     this.#options = options;
     this.#state = initialReplica(options.settings);
-    this.#listeners = new ReplicaListeners(options.clock);
+    this.#listeners = new PoolListeners(options.clock);
     this.#reader = new JournalReader(options.vault, options.id, options.askForNews);
     this.#watch = new JournalWatcher(options.vault, this.#reader, () => this.notify());
     this.#queue = new WriteQueue(QUEUE_BOUNDS, () => this.#committer.startNextBatch());

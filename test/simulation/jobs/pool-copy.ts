@@ -5,7 +5,7 @@
 import { Committer } from "../../../host/commit/committer.ts";
 import type { AppliedListener, Consistency, PoolAccess, PoolEvent, Written } from "../../../host/commit/pool-access.ts";
 import { QUEUE_BOUNDS, WriteQueue } from "../../../host/commit/write-queue.ts";
-import { ReplicaListeners } from "../../../host/replica/replica-listeners.ts";
+import { PoolListeners } from "../../../host/commit/pool-listeners.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import type { Store, Write } from "../../../host/store/store.ts";
@@ -44,7 +44,7 @@ export class PoolCopy implements PoolAccess {
   readonly refusal = null;
   readonly id = POOL;
   readonly #parts: PoolCopyParts;
-  readonly #listeners: ReplicaListeners;
+  readonly #listeners: PoolListeners;
   readonly #queue: WriteQueue;
   readonly #committer: Committer;
   /** `opening`: it has put its fence, and brings the schema up to date. */
@@ -58,7 +58,7 @@ export class PoolCopy implements PoolAccess {
   constructor(parts: PoolCopyParts) {
     this.#parts = parts;
     const { clock, store, world } = parts;
-    this.#listeners = new ReplicaListeners(clock);
+    this.#listeners = new PoolListeners(clock);
     this.#queue = new WriteQueue(QUEUE_BOUNDS, () => this.#committer.startNextBatch());
     this.#committer = new Committer({
       pool: POOL,

@@ -1,16 +1,16 @@
 /** Listeners for changes of a pool: of the application, and of code that waits for a change. */
 import type { Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
-import type { AppliedListener, PoolEvent as AccessEvent } from "../commit/pool-access.ts";
+import type { AppliedListener, PoolEvent as AccessEvent } from "./pool-access.ts";
 
 /** `role`: this host's role for the pool has changed. Only the host itself receives it. */
-export type ReplicaNotification = AccessEvent | "role";
+export type ListenedEvent = AccessEvent | "role";
 
-const EVENTS: readonly ReplicaNotification[] = ["change", "primary", "standby", "role"];
+const EVENTS: readonly ListenedEvent[] = ["change", "primary", "standby", "role"];
 
-export class ReplicaListeners {
+export class PoolListeners {
   readonly #clock: Clock;
-  readonly #listeners: Readonly<Record<ReplicaNotification, Set<() => void>>> = {
+  readonly #listeners: Readonly<Record<ListenedEvent, Set<() => void>>> = {
     primary: new Set(),
     standby: new Set(),
     change: new Set(),
@@ -23,12 +23,12 @@ export class ReplicaListeners {
     this.#clock = clock;
   }
 
-  on(event: ReplicaNotification, listener: () => void): () => void {
+  on(event: ListenedEvent, listener: () => void): () => void {
     this.#listeners[event].add(listener);
     return () => void this.#listeners[event].delete(listener);
   }
 
-  emit(event: ReplicaNotification): void {
+  emit(event: ListenedEvent): void {
     for (const listener of this.#listeners[event]) listener();
   }
 
