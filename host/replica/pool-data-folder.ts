@@ -13,20 +13,11 @@
  * A restore fills a new generation. The pointer changes when that is complete and durable, so a database never lies beside
  * an old write-ahead log. After a crash either the old or the new generation is current, never a mixture.
  */
-import {
-  closeSync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assert } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
+import { syncPath } from "../../shared/live-config/durable-file.ts";
 
 export interface Generation {
   readonly number: number;
@@ -163,14 +154,5 @@ export class PoolDataFolder {
 
   #remove(name: string): void {
     rmSync(join(this.#folder, name), { recursive: true, force: true });
-  }
-}
-
-function syncPath(path: string): void {
-  const fd = openSync(path, "r");
-  try {
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
   }
 }

@@ -101,11 +101,15 @@ export function createFolder(folder: string, mode: number): void {
 
 /** Windows cannot open a folder, and does not need to sync one. */
 export function syncFolder(folder: string): void {
-  if (process.platform === "win32") return;
-  const descriptor = openSync(folder, "r");
+  if (process.platform !== "win32") syncPath(folder);
+}
+
+/** Makes the contents of a file, or the names in a folder, durable. */
+export function syncPath(path: string): void {
+  const fd = openSync(path, "r");
   try {
-    fsyncSync(descriptor);
+    fsyncSync(fd);
   } finally {
-    closeSync(descriptor);
+    closeSync(fd);
   }
 }
