@@ -2,9 +2,13 @@
  * The ids of the system. Each is a checked text: after its `parse…` it is safe as a file name, a header value or a log
  * field.
  */
-import type { Brand } from "./brand.ts";
 import { HotspareError } from "./errors.ts";
 import type { Random } from "./random.ts";
+
+/** Makes a type that only its own constructor can produce, so that numbers and texts of different meaning cannot be mixed up. */
+declare const brand: unique symbol;
+
+export type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 
 /** A host's or proxy's name, unique in the cluster. */
 export type NodeId = Brand<string, "NodeId">;

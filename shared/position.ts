@@ -2,7 +2,7 @@
  * The three counters of a pool's history: `Slot` numbers records, `Lsn` commits and `Epoch` terms. All start at 1 and
  * have no gaps; 0 means "none yet". They are safe integers in memory and unsigned 64-bit numbers in files.
  */
-import type { Brand } from "./brand.ts";
+import type { Brand } from "./ids.ts";
 import { HotspareError } from "./errors.ts";
 
 export type Slot = Brand<number, "Slot">;

@@ -4,7 +4,7 @@
  * every second, and in a bucket as often as the file says. A host waits for that only if its data folder may be a copy,
  * or has not seen the last life of this id.
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
@@ -13,6 +13,7 @@ import { writeRefusedHost } from "../../shared/formats/refused-host-file.ts";
 import type { BootId, NodeId } from "../../shared/ids.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import { folderLife } from "../../shared/vault/folder-life.ts";
+import { linesIn } from "../../shared/local-files.ts";
 
 export interface SoleHostOptions {
   readonly vault: Pick<Vault, "get" | "hint">;
@@ -37,7 +38,8 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
   const file = join(data, BOOT_FILE);
   const life = folderLife(data);
   const first = await readHostStatusFile(vault, host);
-  const known = readLives(file);
+  // The lives of this host that the vault may know.
+  const known = linesIn(file).filter(Boolean);
   const last = first === null ? null : lifeText(first.bootId, life);
   const isKnown = last === null || known.includes(last);
   const waitMs = isKnown ? 0 : Math.max(SHORTEST_WAIT_MS, (first?.restMs ?? 0) + STATUS_FILE_INTERVAL_MS);
@@ -61,12 +63,3 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
 }
 
 const lifeText = (bootId: string, life: string): string => `${bootId} ${life}`;
-
-/** Returns the lives of this host that the vault may know. */
-function readLives(file: string): readonly string[] {
-  try {
-    return readFileSync(file, "utf8").split("\n").filter(Boolean);
-  } catch {
-    return [];
-  }
-}

@@ -4,13 +4,14 @@
  * of a server that a pool runs must lie apart from both: the host copies each change there into its own folders, and
  * would copy its copies.
  */
-import { existsSync, readdirSync, statSync, type Dirent } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { HotspareError } from "../errors.ts";
 import { clusterFileName, poolsFolder } from "./layout.ts";
 import { withoutKey } from "./keyed-place.ts";
 import { isFolder } from "./vault-place.ts";
 import { fileSystemOf, isInside, isNetwork, nearestExistingFolder } from "./mount.ts";
+import { entriesIn } from "../local-files.ts";
 
 /** What `pools[].data` must name, and how people go on whose database lies beside the code of their server. */
 export const SERVER_DATA =
@@ -52,20 +53,12 @@ export function checkServerFolder(server: string): void {
 function vaultIn(folder: string, levels: number): string | null {
   if (existsSync(join(folder, clusterFileName)) && existsSync(join(folder, poolsFolder))) return folder;
   if (levels === 0) return null;
-  for (const entry of entriesOf(folder)) {
+  // A folder that this user cannot read has its own error later.
+  for (const entry of entriesIn(folder).slice(0, MOST_ENTRIES)) {
     const found = entry.isDirectory() ? vaultIn(join(folder, entry.name), levels - 1) : null;
     if (found !== null) return found;
   }
   return null;
-}
-
-/** A folder that this user cannot read has its own error later. */
-function entriesOf(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true }).slice(0, MOST_ENTRIES);
-  } catch {
-    return [];
-  }
 }
 
 /**

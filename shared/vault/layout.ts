@@ -2,8 +2,7 @@
  * Builds all names inside a vault, from checked ids and numbers only. No other file does. Numbers have 16 digits, so
  * that names sort like numbers; `docs/formats.md` has the table.
  */
-import type { Brand } from "../brand.ts";
-import type { NodeId, PoolId, Sha256 } from "../ids.ts";
+import type { Brand, NodeId, PoolId, Sha256 } from "../ids.ts";
 import { epoch, lsn, slot, type Epoch, type Lsn, type Slot } from "../position.ts";
 
 /** A file's path relative to the vault's root, with `/`. */

@@ -2,7 +2,7 @@
  * Finds the processes that listen on this machine, as Linux shows them. Other systems, and processes of other users for
  * anybody but root, show less. Nothing here throws, because a process may end at any moment.
  */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 
 export interface Listener {
   readonly port: number;
@@ -15,7 +15,7 @@ const LISTENING = "0A";
 const MAX_COMMAND = 300;
 
 export const readListeners = (): readonly Listener[] =>
-  ["tcp", "tcp6"].flatMap((table) => linesOf(`/proc/net/${table}`).flatMap(listenerIn));
+  ["tcp", "tcp6"].flatMap((table) => linesIn(`/proc/net/${table}`).flatMap(listenerIn));
 
 /** A line has the local address, the remote one, the state, and later the user and the inode. */
 function listenerIn(line: string): readonly Listener[] {
@@ -30,7 +30,7 @@ export function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, numbe
   const processes = inodes.size === 0 ? [] : namesIn("/proc").filter((name) => /^\d+$/.test(name));
   for (const pid of processes) {
     for (const descriptor of namesIn(`/proc/${pid}/fd`)) {
-      const inode = /^socket:\[(\d+)\]$/.exec(targetOf(`/proc/${pid}/fd/${descriptor}`))?.[1];
+      const inode = /^socket:\[(\d+)\]$/.exec(linkOf(`/proc/${pid}/fd/${descriptor}`) ?? "")?.[1];
       if (inode !== undefined && inodes.has(inode)) owners.set(inode, Number(pid));
     }
   }
@@ -42,24 +42,12 @@ export function holderOf(port: number): string | null {
   const inodes = readListeners().flatMap((listener) => (listener.port === port ? [listener.inode] : []));
   const [pid] = ownersOf(new Set(inodes)).values();
   if (pid === undefined) return null;
-  const words = (linesOf(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");
+  const words = (linesIn(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");
   return `process ${pid} (${words.join(" ").slice(0, MAX_COMMAND)})`;
 }
 
 /** The letter after the name, which may contain brackets. */
 export function stateOf(pid: number): string | null {
-  const [line = ""] = linesOf(`/proc/${pid}/stat`);
+  const [line = ""] = linesIn(`/proc/${pid}/stat`);
   return line.slice(line.lastIndexOf(")") + 2).split(" ")[0] || null;
-}
-
-const linesOf = (file: string): readonly string[] => orNone(() => readFileSync(file, "latin1").split("\n"));
-const namesIn = (folder: string): readonly string[] => orNone(() => readdirSync(folder));
-const targetOf = (link: string): string => orNone(() => [readlinkSync(link)])[0] ?? "";
-
-function orNone(read: () => readonly string[]): readonly string[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
 }

@@ -1,8 +1,9 @@
 /** Names what a folder has, to compare it with folders on other machines. */
-import { lstatSync, readdirSync } from "node:fs";
+import { lstatSync } from "node:fs";
 import { join } from "node:path";
 import { sha256 } from "../../../shared/hash.ts";
 import { filesBelow } from "./folder-files.ts";
+import { namesIn } from "../../../shared/local-files.ts";
 
 /** SQLite makes it anew. */
 const INDEX = /-shm$/;
@@ -17,7 +18,8 @@ export function contentOf(folder: string): string {
     return files.length === 0 ? "" : sha256(files.map((name) => lineOf(folder, name)).join("\n"));
   } catch {
     // This host may not read all of it, or somebody changes it just now. It is not empty, unless it is gone.
-    return listed(folder).length === 0 ? "" : sha256(listed(folder).join("\n"));
+    const names = namesIn(folder).toSorted();
+    return names.length === 0 ? "" : sha256(names.join("\n"));
   }
 }
 
@@ -25,12 +27,4 @@ export function contentOf(folder: string): string {
 function lineOf(folder: string, name: string): string {
   const { size = 0, mtimeMs = 0 } = lstatSync(join(folder, name), { throwIfNoEntry: false }) ?? {};
   return `${name}\0${size}\0${size === 0 ? "" : Math.floor(mtimeMs / 1000)}`;
-}
-
-function listed(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder).toSorted();
-  } catch {
-    return [];
-  }
 }

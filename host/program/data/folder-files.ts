@@ -1,7 +1,8 @@
 /** Reads the folder of a program: which files it has, their states, and their content in blocks. */
-import { closeSync, fstatSync, lstatSync, readlinkSync, openSync, readdirSync, readSync, type Dirent } from "node:fs";
+import { closeSync, fstatSync, lstatSync, openSync, readdirSync, readSync, type Dirent } from "node:fs";
 import { join } from "node:path";
 import { FILE_BLOCK_BYTES, type FileChange } from "../tables/program-tables.ts";
+import { linkOf } from "../../../shared/local-files.ts";
 
 /** A file with the blocks that have changed, by their number from 1. */
 export interface ChangedFile extends FileChange {
@@ -55,15 +56,6 @@ export const beginsWith = (file: string, text: string): boolean =>
 
 /** Whether it is an SQLite database. No process of this host may have it open. */
 export const isDatabase = (file: string): boolean => linkOf(file) === null && beginsWith(file, MAGIC);
-
-/** Returns where a symbolic link leads; `null`: it is none, or gone by now. */
-export function linkOf(file: string): string | null {
-  try {
-    return readlinkSync(file);
-  } catch {
-    return null;
-  }
-}
 
 /** Returns `null` if the file is gone by now. */
 export function readFile(folder: string, path: string): ChangedFile | null {

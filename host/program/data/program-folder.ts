@@ -7,7 +7,6 @@ import { join } from "node:path";
 import {
   beginsWith,
   filesBelow,
-  linkOf,
   MAGIC,
   MODE_BITS,
   readFile,
@@ -17,6 +16,7 @@ import {
 } from "./folder-files.ts";
 import { movedDatabases, refuseLink } from "./moved-databases.ts";
 import { isDamaged, isLocked, isProtected, isSame, WriteAheadLog, type LogPlace } from "./write-ahead-log.ts";
+import { linkOf } from "../../../shared/local-files.ts";
 
 export interface FolderChanges {
   readonly changed: readonly ChangedFile[];

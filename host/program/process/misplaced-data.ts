@@ -7,11 +7,12 @@
  * Most servers have their database open, and Linux tells which one. Others open it for each request. Their database is found
  * below their working folder, because it has changed since the request began.
  */
-import { existsSync, readdirSync, readlinkSync, realpathSync, statSync, writeFileSync, type Dirent } from "node:fs";
+import { existsSync, realpathSync, statSync, writeFileSync, type Dirent } from "node:fs";
 import { basename, join, sep } from "node:path";
 import type { ProgramHealth } from "./program-health.ts";
 import type { ProgramProcess } from "./program-process.ts";
 import { databasesOpenIn, isDatabase, isOfKernel, processesBelow } from "./program-problem.ts";
+import { entriesIn, linkOf } from "../../../shared/local-files.ts";
 
 export interface MisplacedOptions {
   readonly program: Pick<ProgramProcess, "pid">;
@@ -140,18 +141,15 @@ const ownPlace = (path: string): string => `${existsSync(path) ? realpathSync(pa
 const workingFolders = (pid: number): ReadonlySet<string> => new Set(processesBelow(pid).flatMap(workingFolder));
 
 function workingFolder(pid: number): readonly string[] {
-  try {
-    return [readlinkSync(`/proc/${pid}/cwd`)];
-  } catch {
-    return [];
-  }
+  const folder = linkOf(`/proc/${pid}/cwd`);
+  return folder === null ? [] : [folder];
 }
 
 function* filesBelow(top: string): Generator<string> {
   let left = MAX_ENTRIES;
   const folders = [{ path: top, depth: 0 }];
   for (const { path, depth } of folders) {
-    const entries = entriesOf(path);
+    const entries = entriesIn(path);
     // A cluster may have the folder of the server itself, and then only parts of that are its own.
     const isOfCluster = ({ name }: Dirent): boolean => OF_CLUSTER.has(name) || (depth > 0 && name === "hotspare.yaml");
     if (entries.some(isOfCluster)) continue;
@@ -163,13 +161,5 @@ function* filesBelow(top: string): Generator<string> {
       else if (entry.isDirectory() && depth < MAX_DEPTH && !SKIPPED.test(entry.name) && !isOfKernel(inside))
         folders.push({ path: inside, depth: depth + 1 });
     }
-  }
-}
-
-function entriesOf(folder: string): readonly Dirent[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true });
-  } catch {
-    return [];
   }
 }

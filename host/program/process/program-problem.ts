@@ -2,19 +2,10 @@
  * Finds out why a program cannot work here, from what Linux tells about its processes. Each result is a sentence for the
  * log and `hotspare status` that also says what to change; `null`: nothing was found.
  */
-import {
-  closeSync,
-  constants,
-  existsSync,
-  openSync,
-  readdirSync,
-  readFileSync,
-  readlinkSync,
-  readSync,
-  realpathSync,
-} from "node:fs";
+import { closeSync, constants, existsSync, openSync, readSync, realpathSync } from "node:fs";
 import { basename, sep } from "node:path";
 import type { ProgramProcess } from "./program-process.ts";
+import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 
 /** What SQLite keeps beside a database. While a host has one open, its index (`-shm`) is there. */
 const BESIDE = /-(wal|shm|journal)$/;
@@ -31,7 +22,7 @@ export function problemOfPort({
 }: Pick<ProgramProcess, "pid" | "port" | "isForeign">): string | null {
   const sockets = new Set(openFilesOf(pid).map((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1]));
   const found = ["tcp", "tcp6"].flatMap((table) =>
-    linesOf(`/proc/net/${table}`).flatMap((line) => {
+    linesIn(`/proc/net/${table}`).flatMap((line) => {
       const [, address = "", , state, , , , , , inode] = line.trim().split(/\s+/);
       return state === LISTENS && sockets.has(inode) ? [Number.parseInt(address.split(":")[1] ?? "", 16)] : [];
     }),
@@ -115,18 +106,15 @@ interface OpenFile {
 /** What the program's processes have open, in the form of `/proc`. */
 const descriptorsOf = (pid: number): readonly OpenFile[] =>
   processesBelow(pid).flatMap((one) =>
-    listed(`/proc/${one}/fd`).flatMap((name) => {
-      try {
-        return [{ file: readlinkSync(`/proc/${one}/fd/${name}`), descriptor: `/proc/${one}/fdinfo/${name}` }];
-      } catch {
-        return [];
-      }
+    namesIn(`/proc/${one}/fd`).flatMap((name) => {
+      const file = linkOf(`/proc/${one}/fd/${name}`);
+      return file === null ? [] : [{ file, descriptor: `/proc/${one}/fdinfo/${name}` }];
     }),
   );
 
 /** The flags with which a file was opened. */
 function flagsOf(descriptor: string): number {
-  const [, octal = "0"] = /^flags:\s*([0-7]+)$/m.exec(linesOf(descriptor).join("\n")) ?? [];
+  const [, octal = "0"] = /^flags:\s*([0-7]+)$/m.exec(linesIn(descriptor).join("\n")) ?? [];
   return Number.parseInt(octal, 8);
 }
 
@@ -138,28 +126,11 @@ export function processesBelow(pid: number): readonly number[] {
   const found = [pid];
   for (const one of found) {
     if (found.length >= MAX_PROCESSES) break;
-    for (const thread of listed(`/proc/${one}/task`))
-      for (const child of linesOf(`/proc/${one}/task/${thread}/children`).join(" ").split(" "))
+    for (const thread of namesIn(`/proc/${one}/task`))
+      for (const child of linesIn(`/proc/${one}/task/${thread}/children`).join(" ").split(" "))
         if (child !== "") found.push(Number(child));
   }
   return found;
-}
-
-/** A process may end meanwhile, and other systems have no `/proc`. */
-function listed(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
-}
-
-function linesOf(file: string): readonly string[] {
-  try {
-    return readFileSync(file, "utf8").split("\n");
-  } catch {
-    return [];
-  }
 }
 
 /** Whether the kernel makes up what is there. */
