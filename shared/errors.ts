@@ -343,3 +343,5 @@ export function failingAs<T>(code: ErrorCode, details: Readonly<Record<string, s
     throw new HotspareError(code, { ...details, reason: reasonOf(error) }, { cause: error });
   }
 }
+
+export const misused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

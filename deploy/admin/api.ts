@@ -3,7 +3,7 @@
  * A program sends its pass as `Authorization: Bearer`, so no website can act with the cookie of a person.
  */
 import type { IncomingMessage } from "node:http";
-import { HotspareError, isHotspareError } from "../../shared/errors.ts";
+import { HotspareError, isHotspareError, misused } from "../../shared/errors.ts";
 import { json, type NodeRequest, type Reply } from "../../shared/wire/transport/node-server.ts";
 import { choosePool } from "../cli/cluster/choose-pool.ts";
 import { readJobs } from "../cli/jobs/pool-jobs.ts";
@@ -11,7 +11,6 @@ import { accessByHeader, requireOperator } from "./access.ts";
 import type { Asked, Desk } from "./actions.ts";
 import { fileOf } from "./run-file.ts";
 import { openApi } from "./openapi.ts";
-import { misused } from "./operation.ts";
 import { operationAt } from "./operations.ts";
 import { fieldsIn, readFields } from "./request-body.ts";
 import type { Run } from "./runs.ts";

@@ -9,7 +9,7 @@ import { basename, dirname, resolve } from "node:path";
 import { toConfig } from "../../shared/config/load-config.ts";
 import { parseConfig } from "../../shared/config/parse-config.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
-import { isHotspareError, reasonOf } from "../../shared/errors.ts";
+import { isHotspareError, reasonOf, misused } from "../../shared/errors.ts";
 import { formatAddress, isLoopback } from "../../shared/net/address.ts";
 import { closeNodeServer, nodeServer, type NodeRequest, type Reply } from "../../shared/wire/transport/node-server.ts";
 import { answerFile } from "../../proxy/admin/page/answer-page.ts";
@@ -21,7 +21,7 @@ import type { CommandContext } from "../cli/terminal/command.ts";
 import { createdPage, formPage, planPage, refusalPage } from "./action-page.ts";
 import { commandLine } from "../cli/terminal/command-line.ts";
 import type { Field } from "../cli/cluster/operation.ts";
-import { misused, type Fields } from "./operation.ts";
+import type { Fields } from "./operation.ts";
 import { fieldsIn, readFields } from "./request-body.ts";
 
 const FILLED = "filled";

@@ -7,7 +7,7 @@ import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } fro
 import { createInvitation } from "../cli/join/invite.ts";
 import { commandLine } from "../cli/terminal/command-line.ts";
 import type { Operation, Order } from "../cli/cluster/operation.ts";
-import { misused } from "./operation.ts";
+import { misused } from "../../shared/errors.ts";
 
 const INVITATION_MS = 60 * 60_000;
 const PORTS = { listen: 7100, control: 7101, clients: 8080, admin: 8090, gossip: 8100 };

@@ -1,5 +1,5 @@
 /** Reads the fields of a form or of a JSON body for an operation, and writes its command. Pure. */
-import { HotspareError, reasonOf } from "../../shared/errors.ts";
+import { reasonOf, misused } from "../../shared/errors.ts";
 import type { ClusterClient } from "../cli/cluster/cluster-client.ts";
 import { readNames, type Field, type Operation, type Order, type Plan } from "../cli/cluster/operation.ts";
 import { commandLine } from "../cli/terminal/command-line.ts";
@@ -85,5 +85,3 @@ export function shownPlan(path: string, { fields, needsReason }: Operation, give
   const command = `${commandLine("hotspare", ...path.split("/"), ...words)}${needsReason ? " --reason …" : ""}`;
   return { command, to: null, hosts: [], ...shown };
 }
-
-export const misused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

@@ -1,7 +1,7 @@
 /** Reads the fields of a request: a form, or a JSON object. */
 import type { IncomingMessage } from "node:http";
-import { HotspareError } from "../../shared/errors.ts";
-import { misused, type Fields } from "./operation.ts";
+import { HotspareError, misused } from "../../shared/errors.ts";
+import type { Fields } from "./operation.ts";
 
 const MAX_BYTES = 16 * 1024;
 

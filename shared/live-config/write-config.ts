@@ -7,7 +7,7 @@ import { isAlias, parseDocument, type Document } from "yaml";
 import { HotspareError, isHotspareError, reasonOf } from "../errors.ts";
 import { replaceFile } from "./durable-file.ts";
 import { parseConfigText } from "../config/load-config.ts";
-import type { ConfigLock } from "./lock-config.ts";
+import { lockConfig, type ConfigLock } from "./lock-config.ts";
 import type { Env } from "../config/env-substitution.ts";
 
 /**
@@ -29,6 +29,16 @@ export function editConfig(file: string, env: Env, held: ConfigLock, edit: (docu
   } catch (error) {
     if (isHotspareError(error)) throw error;
     throw new HotspareError("HS_CONFIG_UNWRITABLE", { file, reason: reasonOf(error) }, { cause: error });
+  }
+}
+
+/** Takes the lock for one edit. @throws {HotspareError} as `editConfig` */
+export async function lockAndEditConfig(file: string, env: Env, edit: (document: Document) => void): Promise<void> {
+  const lock = await lockConfig(file);
+  try {
+    editConfig(file, env, lock, edit);
+  } finally {
+    await lock.release();
   }
 }
 

@@ -7,8 +7,7 @@ import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { RevisionLog } from "../../../shared/formats/revisions/revision-log.ts";
 import { randomId, type VaultId } from "../../../shared/ids.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
-import { lockConfig } from "../../../shared/live-config/lock-config.ts";
-import { editConfig, setKey } from "../../../shared/live-config/write-config.ts";
+import { setKey, lockAndEditConfig } from "../../../shared/live-config/write-config.ts";
 import { editMembership } from "../../../shared/live-config/write-membership.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { copiedPools } from "./copied-data.ts";
@@ -27,23 +26,18 @@ export async function adoptConfig(
   const own = await withoutJoined(config, new RevisionLog(vault));
   copiedPools(own, isClone);
   const id = randomId<VaultId>(random);
-  const lock = await lockConfig(file);
-  try {
-    editConfig(file, env, lock, (document) => {
-      editMembership(document, config, own);
-      setKey(document, ["copyOf"], cluster);
-      setKey(document, ["cluster"], `${cluster.slice(0, MAX_NAME - SUFFIX.length).replace(/-+$/, "")}${SUFFIX}`);
-      // The old file may be that of the original.
-      setKey(document, ["secret"], document.createNode({ file: `cluster-${id.slice(0, 8)}.key` }));
-      setKey(document, ["vault", "id"], id);
-      // They would go between those of the original.
-      document.delete("backup");
-      // Its calls would hide the silence of the original.
-      document.delete("heartbeat");
-    });
-  } finally {
-    await lock.release();
-  }
+  await lockAndEditConfig(file, env, (document) => {
+    editMembership(document, config, own);
+    setKey(document, ["copyOf"], cluster);
+    setKey(document, ["cluster"], `${cluster.slice(0, MAX_NAME - SUFFIX.length).replace(/-+$/, "")}${SUFFIX}`);
+    // The old file may be that of the original.
+    setKey(document, ["secret"], document.createNode({ file: `cluster-${id.slice(0, 8)}.key` }));
+    setKey(document, ["vault", "id"], id);
+    // They would go between those of the original.
+    document.delete("backup");
+    // Its calls would hide the silence of the original.
+    document.delete("heartbeat");
+  });
 }
 
 /** Nodes that have joined the original run there, with data folders elsewhere. Pools that were added belong to the data. */

@@ -5,7 +5,7 @@
 import { dirname } from "node:path";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
+import { isHotspareError, misused } from "../../../shared/errors.ts";
 import { readHostStatusFiles, STATUS_FILE_INTERVAL_MS } from "../../../shared/formats/host-status-file.ts";
 import { originOf, placeOfVault } from "../../../shared/formats/vault-home.ts";
 import { isBucket } from "../../../shared/vault/bucket-url.ts";
@@ -91,23 +91,21 @@ export async function isCopy(
   if (origin === "copied" || origin === "moved") return true;
   if (config.copyOf !== null && !isClone) return false;
   if (isBucket(directory))
-    throw refused(
+    throw misused(
       `${placeLabel(directory)} is that of the original: a clone of a disk has no bucket of its own. ${COPY_BUCKET}`,
     );
   const isKnown = before.some(({ home }) => home !== undefined);
   const isBeside = isFolder(directory) && isInside(withoutKey(directory), dirname(config.file));
   if (!isClone && (isKnown || !isBeside))
-    throw refused(`nothing shows that ${placeLabel(directory)} is a copy. ${HOW}`);
+    throw misused(`nothing shows that ${placeLabel(directory)} is a copy. ${HOW}`);
   await sleep(clock, WATCH_MS);
   const after = await readHostStatusFiles(vault);
   const alive = after.find(({ host, tick }) => before.find((one) => one.host === host)?.tick !== tick);
   if (alive === undefined) return true;
-  throw refused(`${alive.host} runs on ${placeLabel(directory)} (${alive.place ?? "another machine"}). ${HOW}`);
+  throw misused(`${alive.host} runs on ${placeLabel(directory)} (${alive.place ?? "another machine"}). ${HOW}`);
 }
 
 const COPY_BUCKET = "Copy everything below its prefix to another one, and name that in `vault`";
 
 const HOW =
   "Copy the vault, too, and name the copy in `vault`. For a cloned disk or a snapshot, whose original is elsewhere, add --clone";
-
-const refused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

@@ -2,8 +2,7 @@
 import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
-import { lockConfig } from "../../../shared/live-config/lock-config.ts";
-import { editConfig } from "../../../shared/live-config/write-config.ts";
+import { lockAndEditConfig } from "../../../shared/live-config/write-config.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 import { confirm, type YesOption } from "../terminal/confirm.ts";
@@ -26,12 +25,7 @@ async function run(options: ConfigOption & YesOption, context: CommandContext): 
   if (copyOf === null) return print(`Nothing rests: ${file} has no copyOf.`);
   print(effectsOf(config));
   if (!(await confirm(`Let them begin?`, options, context))) return print("Nothing was changed.");
-  const lock = await lockConfig(file);
-  try {
-    editConfig(file, env, lock, (document) => void document.delete("copyOf"));
-  } finally {
-    await lock.release();
-  }
+  await lockAndEditConfig(file, env, (document) => void document.delete("copyOf"));
   print(
     `Nodes that read ${file} begin within seconds. Copy it to the other machines: hotspare config diff names them.`,
   );

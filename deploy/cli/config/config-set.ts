@@ -2,10 +2,9 @@
 import type { Command } from "commander";
 import { isMap, isSeq, parse, type Document } from "yaml";
 import { didYouMean } from "../../../shared/config/did-you-mean.ts";
-import { lockConfig } from "../../../shared/live-config/lock-config.ts";
 import { RELOAD_SCOPES } from "../../../shared/config/settings/setting.ts";
 import { keyOf, SETTINGS, type SettingKey } from "../../../shared/config/settings/settings.ts";
-import { editConfig, setKey } from "../../../shared/live-config/write-config.ts";
+import { setKey, lockAndEditConfig } from "../../../shared/live-config/write-config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 
@@ -19,12 +18,7 @@ export function registerConfigSet(group: Command, context: CommandContext): void
     "hotspare config set 'hosts[host-a].candidate' false",
   ).action(async (key: string, value: string, { config: file }: ConfigOption) => {
     const { reload = "live" } = SETTINGS[settingOf(key)];
-    const lock = await lockConfig(file);
-    try {
-      editConfig(file, context.env, lock, (document) => setKey(document, pathIn(document, key), read(value)));
-    } finally {
-      await lock.release();
-    }
+    await lockAndEditConfig(file, context.env, (document) => setKey(document, pathIn(document, key), read(value)));
     context.print(`${key} is ${value} in ${file}. The change applies: ${RELOAD_SCOPES[reload]}`);
   });
 }

@@ -2,7 +2,7 @@
  * What an operator can change of the jobs of a pool: what would happen, then doing it. The command, the admin API and the
  * page share it.
  */
-import { HotspareError } from "../../../shared/errors.ts";
+import { misused, type HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { countText, jobsText } from "./count-text.ts";
@@ -101,7 +101,7 @@ const retryOne: JobChange = {
   plan: async (client, pool, id) => {
     const job = await findJob(client, pool, id);
     if (job === null) throw noJob(id);
-    if (job.state !== "failed") throw unusable(`id: ${notFailedText(id)}`);
+    if (job.state !== "failed") throw misused(`id: ${notFailedText(id)}`);
     return {
       question: `Run job ${id} again?`,
       effects: [`It is one of ${job.name}, and begins again with all its attempts. Its finished steps stay done.`],
@@ -123,7 +123,7 @@ const cancel: JobChange = {
   plan: async (client, pool, id) => {
     const job = await findJob(client, pool, id);
     if (job === null) throw noJob(id);
-    if (job.state === "done") throw unusable(`id: ${endedText(id)}`);
+    if (job.state === "done") throw misused(`id: ${endedText(id)}`);
     if (job.state === "running")
       return {
         question: `Cancel job ${id}?`,
@@ -151,7 +151,7 @@ const cancel: JobChange = {
 };
 
 export const noJob = (id: string): HotspareError =>
-  unusable(`id: there is no job ${id}. hotspare jobs --list <name> shows the ids of a name`);
+  misused(`id: there is no job ${id}. hotspare jobs --list <name> shows the ids of a name`);
 
 const endedText = (id: string): string => `job ${id} has already ended`;
 
@@ -210,7 +210,7 @@ const pause: JobChange = {
   isFor: ({ paused }) => !paused,
   plan: async (client, pool, name, choice) => {
     const found = (await readJobs(client, pool)).jobs.find((one) => one.name === name);
-    if (found?.paused === true) throw unusable(`name: jobs of ${name} are already paused`);
+    if (found?.paused === true) throw misused(`name: jobs of ${name} are already paused`);
     if (found === undefined) await requirePausable(client, pool, name, choice);
     // A schedule may add some later.
     const known = found ?? { running: 0, waiting: 0, nextRunMs: null };
@@ -265,7 +265,5 @@ function requireOne(fit: readonly NamedJobs[], name: string, state: string): Nam
   const found = fit.find((one) => one.name === name);
   if (found !== undefined) return found;
   const names = namesText(fit.map((one) => one.name));
-  throw unusable(`name: found ${name}, but ${fit.length === 0 ? "no jobs" : `only ${names}`} ${state}`);
+  throw misused(`name: found ${name}, but ${fit.length === 0 ? "no jobs" : `only ${names}`} ${state}`);
 }
-
-const unusable = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

@@ -4,7 +4,7 @@ import { isAbsolute, resolve } from "node:path";
 import type { Command } from "commander";
 import type { Config, TlsFiles } from "../../../shared/config/settings/config.ts";
 import { parseAddress } from "../../../shared/net/address.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { misused } from "../../../shared/errors.ts";
 import {
   NEW_CONFIG,
   withConfig,
@@ -114,5 +114,3 @@ Nothing was changed, and the token was not used.`);
 
 const absentApps = ({ pools }: Config): readonly string[] =>
   pools.map(({ app }) => app).filter((app) => isAbsolute(app) && !existsSync(app));
-
-const misused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

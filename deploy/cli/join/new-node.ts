@@ -3,7 +3,7 @@ import { dirname, resolve } from "node:path";
 import type { Config, HostConfig } from "../../../shared/config/settings/config.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import { registeredNode, type RegisteredNode } from "../../../shared/config/registered-node.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { HotspareError, misused } from "../../../shared/errors.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
 import type { Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeRegistration } from "../../../shared/config/node-registration.ts";
@@ -95,5 +95,3 @@ function proxyOf(options: NewNodeOptions): NodeRegistration {
 }
 
 const valueOf = (node: object, key: string): unknown => (node as Readonly<Record<string, unknown>>)[key];
-
-const misused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

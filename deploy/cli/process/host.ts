@@ -1,7 +1,7 @@
 /** `hotspare host`: runs one host, or one application alone, in the foreground of this process. */
 import type { Command } from "commander";
 import { SETTINGS } from "../../../shared/config/settings/settings.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { misused } from "../../../shared/errors.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { runHost } from "../../../host/main.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
@@ -72,5 +72,3 @@ const readWorkers = (text: string): number => readChecked(SETTINGS["pools[].work
 
 const readTrust = (text: string): readonly string[] =>
   readChecked(SETTINGS["proxies[].trust"].check, text.split(/[\s,]+/));
-
-const misused = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });

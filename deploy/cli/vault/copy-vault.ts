@@ -14,7 +14,7 @@
  * After an interruption the next run continues: it compares existing files and skips equal ones.
  */
 import type { Clock } from "../../../shared/clock.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { HotspareError, misused } from "../../../shared/errors.ts";
 import { randomId, type PoolId, type RecordId, type Sha256 } from "../../../shared/ids.ts";
 import { copyDrills } from "../../../shared/formats/drills/drill-log.ts";
 import type { EncodedRelease } from "../../../shared/formats/journal/record.ts";
@@ -70,9 +70,9 @@ const TRIES = 5;
  */
 export async function copyVault(options: CopyVaultOptions): Promise<readonly TransferredPool[]> {
   const { from, to, dryRun, progress, signal } = options;
-  if (from.identity.vaultId === to.identity.vaultId) throw unusable("both configurations name the same vault");
+  if (from.identity.vaultId === to.identity.vaultId) throw misused("both configurations name the same vault");
   const pools = await listPools(from.vault);
-  if (pools.length === 0) throw unusable(`${placeLabel(from.directory)} has no pool`);
+  if (pools.length === 0) throw misused(`${placeLabel(from.directory)} has no pool`);
   await requireReleased(options, pools);
   await requireSameRevisions(from.vault, to.vault);
   await requireUnserved(options, pools);
@@ -203,6 +203,4 @@ async function publish(
 }
 
 const busy = ({ directory }: OpenVault): HotspareError =>
-  unusable(`another operator changes pools in ${placeLabel(directory)}. Check whether its cluster is running`);
-
-const unusable = (reason: string): HotspareError => new HotspareError("HS_USAGE", { reason });
+  misused(`another operator changes pools in ${placeLabel(directory)}. Check whether its cluster is running`);

@@ -5,7 +5,7 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { generateIdentity } from "age-encryption";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { HotspareError, reasonOf, failingAs } from "../../../shared/errors.ts";
 import { readKeyFile } from "../../../shared/vault/encrypted/key-file.ts";
 import { createFile } from "../../../shared/live-config/durable-file.ts";
 import { withExample, type CommandContext } from "../terminal/command.ts";
@@ -34,11 +34,8 @@ export function registerKey(group: Command, context: CommandContext, purpose: Ke
 }
 
 async function make(file: string, purpose: KeyPurpose, { print }: CommandContext): Promise<void> {
-  try {
-    createFile(file, { text: `${await generateIdentity()}\n`, mode: PRIVATE_FILE });
-  } catch (error) {
-    throw new HotspareError("HS_OUTPUT_UNWRITABLE", { file, reason: reasonOf(error) }, { cause: error });
-  }
+  const text = `${await generateIdentity()}\n`;
+  failingAs("HS_OUTPUT_UNWRITABLE", { file }, () => createFile(file, { text, mode: PRIVATE_FILE }));
   print(`created ${file}. Keep one copy away from the machines of the cluster: without it nobody can read`);
   print(
     `${ENCRYPTED[purpose]}, and a site that burns down takes its keys with it. Say where it is, and copy the file to every machine:`,
@@ -60,10 +57,6 @@ async function confirm(
     if (purpose === "backup") throw new HotspareError("HS_BACKUP_UNUSABLE", { place: file, reason }, { cause: error });
     throw new HotspareError("HS_USAGE", { reason: `${file} is no key: ${reason}` }, { cause: error });
   }
-  try {
-    addKeyNote(file, stored);
-  } catch (error) {
-    throw new HotspareError("HS_OUTPUT_UNWRITABLE", { file, reason: reasonOf(error) }, { cause: error });
-  }
+  failingAs("HS_OUTPUT_UNWRITABLE", { file }, () => addKeyNote(file, stored));
   print(`noted in ${file}. Copy it to every machine of the cluster.`);
 }
