@@ -93,7 +93,7 @@ function placeOf({ hosts }: Config, id: NodeId): string {
   return `${hostname()} (process ${process.pid}${own === undefined ? "" : `, ${formatAddress(own.control)}`})`;
 }
 
-/** What must the process. It must not answer any more requests, and `exit` would wait for a share that hangs. */
+/** Kills the process. It must not answer any more requests, and `exit` would wait for a share that hangs. */
 const dieWith =
   (log: HostProcessOptions["log"], data: string) =>
   (thrown: unknown): void => {

@@ -1,29 +1,18 @@
 /** Runs retention for a pool periodically while this host serves it; `retention.ts` decides what to delete. */
-import type { Clock } from "../../shared/clock.ts";
 import { isUndurable, reasonOf } from "../../shared/errors.ts";
-import type { NodeId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import { isBucket } from "../../shared/vault/bucket-url.ts";
-import type { Vault } from "../../shared/vault/vault.ts";
 import type { Replica } from "../replica/replica.ts";
-import type { StatusFileReader } from "../vault/host-status-files.ts";
 import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
-import { Retention, type RetentionOutcome } from "./retention.ts";
+import { Retention, type RetentionOutcome, type RetentionOptions } from "./retention.ts";
 import type { Attest } from "../checkpoint/attest-process.ts";
 
-export interface RetentionJobOptions {
+export interface RetentionJobOptions extends Omit<RetentionOptions, "pool" | "servedHead" | "attest"> {
   readonly pool: Replica;
-  readonly vault: Vault;
-  readonly readStatusFile: StatusFileReader;
   readonly vaultPlace: string;
   /** Local folder for this job only. */
   readonly temporary: string;
-  readonly hosts: () => readonly NodeId[];
-  /** Number of checkpoints to keep. */
-  readonly keep: () => number;
-  readonly cleanDelayMs: () => number;
   readonly attest: Attest;
-  readonly clock: Clock;
   readonly log: Log;
 }
 
@@ -40,16 +29,11 @@ export class RetentionJob {
   #lastLogged = "";
 
   constructor(options: RetentionJobOptions) {
-    const { vault, readStatusFile, clock, pool, hosts, keep, cleanDelayMs, vaultPlace, temporary } = options;
+    const { clock, pool, cleanDelayMs, vaultPlace, temporary } = options;
     this.#options = options;
     this.#retention = new Retention({
-      vault,
-      readStatusFile,
-      clock,
+      ...options,
       pool: pool.id,
-      hosts,
-      keep,
-      cleanDelayMs,
       servedHead: () => pool.servedHead,
       attest: (id, signal) =>
         options.attest({ vaultPlace, pool: pool.id, id, temporary, timeoutMs: ATTEST_TIMEOUT_MS, signal }),

@@ -2,35 +2,23 @@
  * Handles operators' messages about a whole host: decide, list the decisions, enrol again, drills. Reads the decisions before
  * any pool begins, and passes them to all parts of the host.
  */
-import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
-import type { NodeId } from "../../shared/ids.ts";
-import type { Log } from "../../shared/log.ts";
-import type { Random } from "../../shared/random.ts";
 import { exclusionReason, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { DrillLog } from "../../shared/formats/drills/drill-log.ts";
 import { RevisionLog } from "../../shared/formats/revisions/revision-log.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { Control } from "../control/control.ts";
 import { standStillSoon } from "../control/stand-still.ts";
-import { DecisionLog } from "./decision-log.ts";
+import { DecisionLog, type DecisionLogOptions } from "./decision-log.ts";
 import type { PoolScheduler } from "../runtime/pool-scheduler.ts";
 import type { OperationHandlers } from "../control/control-handlers.ts";
 import { withTimeout } from "../../shared/deadline.ts";
 
-export interface OperationsOptions {
-  readonly self: NodeId;
+export interface OperationsOptions extends Omit<DecisionLogOptions, "revisions" | "onChange"> {
   readonly scheduler: Pick<PoolScheduler, "decided" | "enrol" | "reports">;
   readonly vault: Vault;
   readonly control: Pick<Control, "decisions">;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
-  /** Called when the folder of revisions could not be synced. */
-  readonly onSyncFailure: (error: HotspareError) => void;
   readonly onDecided: (decisions: Decisions) => void;
-  /** See `DecisionLogOptions`. */
-  readonly isNewest?: (revision: number) => Promise<boolean>;
   /** Called when this host was removed: it must not report itself any more. */
   readonly onRemoved: () => void;
 }
@@ -43,12 +31,9 @@ export class Operations implements OperationHandlers {
   readonly #decisionLog: DecisionLog;
 
   constructor(options: OperationsOptions) {
-    const { self, vault, onSyncFailure, isNewest, clock, random, log } = options;
     this.#options = options;
     const onChange = (decisions: Decisions): void => this.#decided(decisions);
-    const revisions = new RevisionLog(vault);
-    const found = { onSyncFailure, onChange, ...(isNewest && { isNewest }) };
-    this.#decisionLog = new DecisionLog({ self, revisions, vault, clock, random, log, ...found });
+    this.#decisionLog = new DecisionLog({ ...options, revisions: new RevisionLog(options.vault), onChange });
   }
 
   /** Reads the decisions before any pool begins. @throws {HotspareError} HS_VAULT_IO, HS_VAULT_FORMAT */

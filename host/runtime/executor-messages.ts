@@ -28,7 +28,7 @@ export interface ExecutorThreadData {
   readonly isTerminal: boolean;
 }
 
-/** What the executor does when it is told to, with an end. */
+/** Calls of the main thread that the executor answers when they are done. */
 export type ExecutorCall =
   | { readonly call: "open"; readonly pool: PoolId; readonly time: "first" | "again" }
   | { readonly call: "begin" | "close"; readonly pool: PoolId }

@@ -2,49 +2,30 @@
  * The executors of one host: one on the main thread, and one or more with their own threads if the host has several
  * pools.
  */
-import type { FastifyBaseLogger } from "fastify";
-import type { Clock } from "../../shared/clock.ts";
-import type { Config, HostConfig } from "../../shared/config/settings/config.ts";
-import type { BootId } from "../../shared/ids.ts";
-import type { Log } from "../../shared/log.ts";
-import type { Random } from "../../shared/random.ts";
+import type { Config } from "../../shared/config/settings/config.ts";
 import type { AppListener } from "../app/http/app-listener.ts";
 import type { LoadedApp } from "../app/app.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import { ImageThreadLimit } from "../checkpoint/image-thread-limit.ts";
-import type { StatusFileReader } from "../vault/host-status-files.ts";
-import type { HostMetrics } from "./pool-metrics.ts";
 import { PoolScheduler } from "./pool-scheduler.ts";
 import { InlineExecutor } from "./inline-executor.ts";
-import type { PeerClient } from "../../shared/wire/transport/peer-client.ts";
 import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
 import { ThreadExecutors } from "./thread-executors.ts";
-import type { HostVault } from "../vault/host-vault.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { ExecutorPlatform } from "./executor-platform.ts";
+import type { PoolDependencies } from "./build-pool.ts";
 
-export interface HostExecutorsOptions {
+type Shared = "own" | "bootId" | "vault" | "vaultPlace" | "client" | "metrics" | "readDecisions" | "readStatusFile";
+
+export interface HostExecutorsOptions extends Pick<PoolDependencies, Shared | "clock" | "random" | "log" | "die"> {
   /** Initial configuration. */
   readonly config: Config;
-  readonly own: HostConfig;
-  readonly bootId: BootId;
-  readonly vault: HostVault;
-  readonly vaultPlace: string;
   readonly capabilities: VaultCapabilities;
-  readonly client: PeerClient;
-  readonly metrics: HostMetrics;
   readonly listener: AppListener;
   readonly router: ConnectionRouter;
   /** Replaces the configured application. It is already loaded in this thread and cannot move to another one. */
   readonly app?: LoadedApp;
-  readonly readDecisions: () => Promise<string | null>;
-  readonly readStatusFile: StatusFileReader;
   readonly platform: ExecutorPlatform;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: FastifyBaseLogger & Log;
-  /** Ends the process at once, without answering clients. */
-  readonly die: (error: unknown) => void;
 }
 
 export class HostExecutors {

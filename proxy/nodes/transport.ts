@@ -3,10 +3,10 @@
  * simulation have their own.
  */
 import type { BootId, NodeId } from "../../shared/ids.ts";
-import type { Answer, MessageName, Request } from "../../shared/wire/messages.ts";
+import type { Answer, MessageName } from "../../shared/wire/messages.ts";
 import type { ErrorCode, ErrorDetails } from "../../shared/errors.ts";
 import type { ConnectionFailureKind } from "../../shared/wire/transport/send-failure.ts";
-import type { Address } from "../../shared/net/address.ts";
+import type { Sending } from "../../shared/wire/transport/message-client.ts";
 
 export interface Transport {
   /** Returns failures as results and never rejects. */
@@ -14,14 +14,7 @@ export interface Transport {
   close(): void;
 }
 
-export interface TransportSending<Name extends MessageName> {
-  readonly to: NodeId;
-  /** Address of the control listener. */
-  readonly address: Address;
-  readonly body: Request<Name>;
-  readonly timeoutMs: number;
-  readonly signal: AbortSignal;
-}
+export type TransportSending<Name extends MessageName> = Required<Sending<Name>>;
 
 export type TransportResult<Name extends MessageName> =
   | { readonly type: "answer"; readonly answer: Answer<Name>; readonly roundTripMs: number }

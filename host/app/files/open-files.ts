@@ -1,25 +1,15 @@
 /** Opens the files of a pool, if its application has the tables for them. */
 import { mkdirSync, rmSync } from "node:fs";
-import type { Clock } from "../../../shared/clock.ts";
 import type { HotspareError } from "../../../shared/errors.ts";
-import type { Log } from "../../../shared/log.ts";
-import type { Random } from "../../../shared/random.ts";
-import type { PoolAccess } from "../../commit/pool-access.ts";
 import { fileTables } from "./file-tables.ts";
 import { BlobStore, type BlobStoreOptions } from "./blob-store.ts";
-import { PoolFiles } from "./pool-files.ts";
+import { PoolFiles, type PoolFilesOptions } from "./pool-files.ts";
 import type { SchemaEntry } from "../../store/schema/schema-entries.ts";
 
-export interface OpenFilesOptions extends Pick<BlobStoreOptions, "vault" | "listing"> {
-  readonly access: PoolAccess;
+/** `folder` is for these files only; its contents are removed. */
+export interface OpenFilesOptions extends Omit<PoolFilesOptions, "vault">, Pick<BlobStoreOptions, "vault" | "listing"> {
   readonly schema: readonly SchemaEntry[];
-  /** Local folder for these files only; its contents are removed. */
-  readonly folder: string;
-  readonly graceMs: () => number;
   readonly onSyncFailure: (error: HotspareError) => void;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
 }
 
 export function openFiles(options: OpenFilesOptions): PoolFiles | null {

@@ -3,33 +3,23 @@ import { existsSync, renameSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { rest, type Clock } from "../../clock.ts";
 import { isHotspareError, reasonOf } from "../../errors.ts";
-import type { NodeId } from "../../ids.ts";
-import type { Log } from "../../log.ts";
 import type { Address } from "../../net/address.ts";
 import type { Sockets } from "../../net/sockets.ts";
-import type { Random } from "../../random.ts";
-import type { KeyRing } from "../../signature/key-ring.ts";
 import { unsuitable } from "../data-failure.ts";
 import { directoryIo } from "../directory/directory-io.ts";
 import type { MembersPlace } from "../members-place.ts";
 import { followMember } from "./follow-members.ts";
-import { MemberServer } from "./member-server.ts";
+import { MemberServer, type MemberServerOptions } from "./member-server.ts";
 import { Member } from "./member.ts";
 import { connectMembers } from "./open-members.ts";
 import { DamagedLog } from "./segment-log.ts";
 
-export interface MemberProcessOptions {
-  readonly id: NodeId;
+export interface MemberProcessOptions extends Omit<MemberServerOptions, "cluster" | "member"> {
   readonly place: MembersPlace;
   /** Where the member keeps its part of the vault. */
   readonly folder: string;
   readonly listen: Address;
   readonly sockets: Sockets;
-  readonly keys: KeyRing;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
-  readonly die: (error: unknown) => void;
 }
 
 const FOLDER_MODE = 0o700;
