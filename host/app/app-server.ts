@@ -32,7 +32,7 @@ import { sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
-import { discard, holdAnswer, isHeld } from "./calls/held-answer.ts";
+import { discard, failIfUnanswered, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
@@ -81,7 +81,7 @@ export class AppServer {
     const { clock, settings = standardAppSettings } = options;
     const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips) };
     const pool = new AppPool(options.access, options.log, options.files ?? null, watch);
-    installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips });
+    installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
     try {
@@ -127,15 +127,17 @@ interface ScopeParts {
   readonly access: PoolAccess;
   readonly unrepeatable: UnrepeatableRequests;
   readonly slips: SlipLog;
+  readonly clock: Clock;
 }
 
 /** Adds the scopes before the application's own hooks, so that a scope sees the first byte of the body. */
-function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, slips }: ScopeParts): void {
+function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, slips, clock }: ScopeParts): void {
   fastify.addHook("onRequest", (request, reply, done) => {
     if (request.socket.remoteAddress === undefined) leaveOutUnknown(request);
     try {
       const force = (answer: FastifyReply, failure: HotspareError): void => forceFields(answer, failure, access);
       const scope = new RequestScope(request, reply, force, (slip) => slips.failed(slip, request));
+      scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
       pool.enter(request, scope);
       const late = staleHostError(request, access);
       if (late) scope.fail(late);

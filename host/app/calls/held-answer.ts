@@ -5,6 +5,7 @@
  */
 import { Stream } from "node:stream";
 import type { FastifyReply } from "fastify";
+import type { Clock } from "../../../shared/clock.ts";
 import type { PoolCalls } from "./pool-calls.ts";
 
 interface HeldScope {
@@ -39,11 +40,26 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
     if (!slip?.failure || own.isError) return send(null);
     discard(payload);
     scope.hasSlipped = true;
-    const { error } = slip.failure;
-    // Fastify takes a missing error for success.
-    return send(error instanceof Error ? error : new Error(String(error)));
+    return send(errorOf(slip.failure.error));
   });
 }
+
+/** A handler may await a call later, and handle its failure then. */
+const UNANSWERED_MS = 3000;
+
+/** Answers with a failure that nobody handles, if the handler does not answer: it would have done so in `then`, without a `catch`. */
+export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: Clock): void {
+  const cancel = clock.after(UNANSWERED_MS, () => {
+    const slip = isHeld(reply) || reply.raw.headersSent ? null : scope.calls.takeSlip();
+    if (!slip?.failure) return;
+    scope.hasSlipped = true;
+    reply.send(errorOf(slip.failure.error));
+  });
+  reply.raw.once("close", cancel);
+}
+
+/** Fastify takes a missing error for success. */
+const errorOf = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
 
 /** Returns a function that takes back what the handler does to status and headers from now on. */
 function keepHead(reply: FastifyReply): () => void {

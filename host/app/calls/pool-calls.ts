@@ -44,6 +44,8 @@ const MAX_UNUSED = 100;
 const storage = new AsyncLocalStorage<PoolCalls>();
 
 export class PoolCalls {
+  /** Called when a call has failed, nobody handles that at present, and somebody still waits for the calls. */
+  onUnhandled: () => void = () => undefined;
   readonly #options: PoolCallsOptions;
   readonly #running = new Set<Running>();
   /** Traced calls whose results nobody has used. */
@@ -109,6 +111,11 @@ export class PoolCalls {
       left = [...this.#running].filter(({ isOwn }) => isOwn);
       if (left.length === 0) break;
     }
+    return this.takeSlip();
+  }
+
+  /** Tells of the failures that nobody handles, forgets them, and returns the first; `null`: none. */
+  takeSlip(): Slip | null {
     const slips = [...this.#slips.values()];
     this.#slips.clear();
     for (const slip of slips) this.#options.tell(slip);
@@ -145,8 +152,9 @@ export class PoolCalls {
     return {
       unhandled: (promise, error) => {
         const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error } };
-        if (this.#options.isOver()) this.#options.tell(slip);
-        else this.#slips.set(promise, slip);
+        if (this.#options.isOver()) return this.#options.tell(slip);
+        this.#slips.set(promise, slip);
+        if (this.#slips.size === 1) this.onUnhandled();
       },
       handled: (promise) => void this.#slips.delete(promise),
     };

@@ -37,6 +37,9 @@ export default (async (app, { pool }) => {
     void pool.write(request, bad);
     return "ok";
   });
+  app.post("/then", (request, reply) => {
+    void pool.write(request, bad).then((written) => reply.send(written));
+  });
   app.post("/key", async () => {
     void pool.write("order-1", bad);
     return "ok";

@@ -64,7 +64,7 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
-it.each(["/bad", "/key", "/text", "/raw"])(
+it.each(["/bad", "/key", "/text", "/raw", "/then"])(
   "a failed write without `await` makes its request fail: %s",
   async (path) => {
     expect(await post(path)).toBe("500");
