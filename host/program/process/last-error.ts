@@ -18,18 +18,21 @@ export class LastError {
   /** Of its message. */
   #lines: string[] = [];
   #place: string | null = null;
+  /** The place that was named since the last error, which belongs to the next one. */
+  #above: string | null = null;
   /** Whether the next line may still belong to the message. */
   #isOpen = false;
 
-  /** Further lines often say less, such as `Node.js v24.15.0`. */
-  read(line: string): void {
-    if (ERROR_LINE.test(line)) [this.#lines, this.#isOpen] = [[line], true];
+  /** Returns whether the line begins an error. Further lines often say less, such as `Node.js v24.15.0`. */
+  read(line: string): boolean {
+    const begins = ERROR_LINE.test(line);
+    if (begins) [this.#lines, this.#isOpen, this.#place, this.#above] = [[line], true, this.#above, null];
     else if (this.#isOpen && !AFTER.test(line)) this.#lines.push(line.trim());
     else this.#isOpen = false;
     if (this.#lines.length > MAX_LINES) [this.#lines[MAX_LINES], this.#isOpen] = ["…", false];
-    const above = placeIn(line, ABOVE);
-    if (above !== null && this.#lines.length === 0) this.#place = above;
+    this.#above = placeIn(line, ABOVE) ?? this.#above;
     if (this.#lines.length > 0) this.#place ??= placeIn(line, BELOW);
+    return begins;
   }
 
   /** The error with its place; `null`: there was none since `clear`. */
@@ -40,7 +43,7 @@ export class LastError {
   }
 
   clear(): void {
-    [this.#lines, this.#place, this.#isOpen] = [[], null, false];
+    [this.#lines, this.#place, this.#above, this.#isOpen] = [[], null, null, false];
   }
 }
 

@@ -26,6 +26,8 @@ const MAX_OUTPUT_LETTERS = 600;
 const SECOND_MS = 1000;
 /** A failure after a longer time has nothing to do with the one before. */
 const SERIES_MS = 60_000;
+/** A program that went on for so long after an error has probably not ended because of it. */
+const UNRELATED_MS = 3000;
 const NOTICE_MS = 24 * 60 * 60_000;
 const INTERRUPTED_MS = 1000;
 /** Some requests that may write only search. */
@@ -44,6 +46,9 @@ export class ProgramHealth {
   #lastLine = "";
   /** Since its start. */
   readonly #error = new LastError();
+  #hasOutput = false;
+  /** When it wrote its last error; `null`: not since its start. */
+  #errorMs: number | null = null;
   /** The first and the last failure of a series. */
   #failures: readonly [number, number] | null = null;
   /** Why it ended last, since this host began to serve. */
@@ -136,6 +141,7 @@ export class ProgramHealth {
     this.#startedMs = this.#options.clock.monotonicMs();
     this.#state = "starts";
     this.#error.clear();
+    [this.#hasOutput, this.#errorMs] = [false, null];
     this.#stored = undefined;
     this.#idleWrites = 0;
   }
@@ -165,7 +171,9 @@ export class ProgramHealth {
     this.#failures = [nowMs - lastMs > SERIES_MS ? nowMs : firstMs, nowMs];
     const error = this.#error.text;
     if (error !== null) this.#lastLine = error;
-    const said = this.#lastLine === "" ? "" : `. Its last ${error === null ? "line" : "error"}: ${this.#lastLine}`;
+    const ageMs = nowMs - (this.#errorMs ?? nowMs);
+    const age = ageMs < UNRELATED_MS ? "" : `, ${Math.round(ageMs / SECOND_MS)} s earlier and perhaps unrelated`;
+    const said = !this.#hasOutput ? "" : `. Its last ${error === null ? "line" : "error"}${age}: ${this.#lastLine}`;
     this.#failure = `${reason}${said}`.slice(0, MAX_LETTERS);
     this.#options.failures.ended(this.#failure);
     this.#options.log.error({ reason: this.#failure, restMs }, "the program does not run");
@@ -194,7 +202,8 @@ export class ProgramHealth {
 
   readonly onLine = (line: string): void => {
     this.#lastLine = line;
-    this.#error.read(line);
+    this.#hasOutput = true;
+    if (this.#error.read(line)) this.#errorMs = this.#options.clock.monotonicMs();
     this.#options.log.info({ program: true }, line);
     const problem = problemOfLine(line);
     if (problem !== null) this.found(problem, LINE_MS);

@@ -191,3 +191,17 @@ test("the report of a program notices after many requests without a write that t
   for (let count = 0; count < 30; count += 1) health.noted(false);
   expect(health.report).toEqual({ state: "answers" });
 });
+
+test("a server that ends silently is not blamed on an old error, or on that of another process", async () => {
+  health.started();
+  for (const at of [7, 20])
+    for (const line of [`  File "/app/server.py", line ${at}`, "KeyError: 'x'"]) health.onLine(line);
+  await clock.pass(20_000);
+  health.ended("it ended");
+  expect(health.problem).toBe(
+    "it ended. Its last error, 20 s earlier and perhaps unrelated: KeyError: 'x' (/app/server.py:20)",
+  );
+  health.started();
+  health.ended("it ended");
+  expect(health.problem).toBe("it ended");
+});
