@@ -8,6 +8,7 @@ import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { missingCollation } from "../../../host/store/sqlite/sqlite-errors.ts";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 
@@ -149,10 +150,25 @@ export class SourceFile {
         throw this.refusal(`it has no tables, and is in WAL mode: ${this.#leftBehind()}`);
       return database;
     } catch (error) {
+      const users = usersOfCollation(database, error);
       database.close();
-      throw error instanceof HotspareError ? error : this.refusal(reasonOf(error), error);
+      throw error instanceof HotspareError ? error : this.refusal(`${reasonOf(error)}${users}`, error);
     }
   }
+}
+
+/** Returns what uses a collation that only the program of the file has, and what to do; empty after any other error. */
+function usersOfCollation(database: DatabaseSync, error: unknown): string {
+  const collation = missingCollation(error);
+  if (collation === null) return "";
+  const users = database
+    .prepare(
+      `select distinct iif(s.sql is null, 'table ' || s.tbl_name, 'index ' || s.name) as name
+       from sqlite_schema s join pragma_index_xinfo(s.name) c where s.type = 'index' and c.coll = ? collate nocase`,
+    )
+    .all(collation);
+  const names = users.map(({ name }) => String(name)).join(", ");
+  return `. Only its own program has that collation${names && `, which it uses for ${names}`}. With that program, make a copy in which indexes and keys do without it`;
 }
 
 /** Excludes hidden columns of virtual tables. */

@@ -56,6 +56,10 @@ export const isNumberOverflow = (error: unknown): boolean =>
 export const leavesIndexApart = (error: unknown, sql: string): boolean =>
   codeOf(error) === WRONG_TYPE && /\breplace\b/i.test(sql);
 
+/** Returns the name of a collation that the database needs and this connection lacks; `null`: it is another error. */
+export const missingCollation = (error: unknown): string | null =>
+  (error instanceof Error && /no such collation sequence: (.+)/.exec(error.message)?.[1]) || null;
+
 /** Returns the primary result code, which is the low byte of an extended one; 0 if it is not an error of SQLite. */
 const resultOf = (error: unknown): number => codeOf(error) & 0xff;
 

@@ -580,6 +580,19 @@ describe("hotspare import --schema", () => {
     },
   );
 
+  it("names the index that needs a collation of the file's own program", async () => {
+    makeFile(
+      source,
+      "create table t (id integer primary key, x text); create index i on t (x collate nocase); insert into t values (1, 'a')",
+    );
+    writeFileSync(source, readFileSync(source, "latin1").replace("nocase", "german"), "latin1");
+    const { code, err } = await pool.run("import", source, "--schema");
+    expect([code, err]).toEqual([
+      65,
+      expect.stringMatching(/german\. .*for index i\. With that program, make a copy/s),
+    ]);
+  });
+
   it("warns with --schema, too, that a copy in WAL mode may lack its newest rows", async () => {
     makeFile(source, "pragma journal_mode = wal; create table customer (id integer primary key, name text)");
     const { code, err } = await pool.run("import", source, "--schema");

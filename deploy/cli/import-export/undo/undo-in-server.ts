@@ -57,7 +57,7 @@ export function putBack(db: DatabaseSync, look: Look, { withChanges, skipsTrigge
     return back;
   } catch (error) {
     if (isHotspareError(error)) throw error;
-    const reason = `nothing was put back: ${reasonOf(error)}. Try fewer tables with --table, those that others refer to first`;
+    const reason = `nothing was put back: ${reasonOf(error)}. Try fewer tables with --table, those that others refer to first. hotspare restore --at writes the earlier state, from which your own program can copy rows`;
     throw new HotspareError("HS_USAGE", { reason }, { cause: error });
   }
 }

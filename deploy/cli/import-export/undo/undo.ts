@@ -115,6 +115,11 @@ async function run(config: Config, options: UndoOptions, context: CommandContext
       // With a journal for both, SQLite would make another file among the server's data.
       present.db.exec("pragma past.journal_mode = memory");
       await undo(present, options, context);
+    } catch (error) {
+      // Such as a collation or a function that only the server has.
+      if (!(error instanceof Error && "errcode" in error)) throw error;
+      const reason = `nothing was put back: ${error.message}. Leave that table out with --table. hotspare restore --at writes the earlier state, from which your own program can copy its rows`;
+      throw new HotspareError("HS_USAGE", { reason }, { cause: error });
     } finally {
       present.db.close();
     }
