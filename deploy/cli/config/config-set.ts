@@ -2,10 +2,12 @@
 import type { Command } from "commander";
 import { isMap, isSeq, parse, type Document } from "yaml";
 import { didYouMean } from "../../../shared/config/did-you-mean.ts";
+import { loadConfig } from "../../../shared/config/load-config.ts";
 import { RELOAD_SCOPES } from "../../../shared/config/settings/setting.ts";
 import { keyOf, SETTINGS, type SettingKey } from "../../../shared/config/settings/settings.ts";
 import { setKey, lockAndEditConfig } from "../../../shared/live-config/write-config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 
 export function registerConfigSet(group: Command, context: CommandContext): void {
@@ -20,6 +22,10 @@ export function registerConfigSet(group: Command, context: CommandContext): void
     const { reload = "live" } = SETTINGS[settingOf(key)];
     await lockAndEditConfig(file, context.env, (document) => setKey(document, pathIn(document, key), read(value)));
     context.print(`${key} is ${value} in ${file}. The change applies: ${RELOAD_SCOPES[reload]}`);
+    const config = loadConfig(file, context.env);
+    const here = await nodesOnThisMachine(config, thisMachine(context.clock));
+    const others = [...config.hosts, ...config.proxies].map(({ id }) => id).filter((id) => !here.has(id));
+    if (others.length > 0) context.warn(`copy the file to the machines of ${others.join(", ")}, which have their own`);
   });
 }
 

@@ -6,6 +6,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
 import {
+  INSTALLED,
   NEW_CONFIG,
   withConfig,
   withExample,
@@ -44,6 +45,10 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
   const { print, random } = context;
   const isNew = !existsSync(file);
   if (!isNew) requireApp(loadConfig(file, context.env), app);
+  if (isNew && file === NEW_CONFIG && existsSync(INSTALLED))
+    context.warn(
+      `this machine has a cluster in ${INSTALLED}. This makes a second one, which commands in this folder will use. If you meant that one, delete ${file} here, and add --config ${INSTALLED}`,
+    );
   const ask = yes || json || !isNew ? null : context.ask;
   const usual = { template: localClusterText(DEFAULT_PORTS), token: null };
   const { template: text, token } = ask === null ? usual : await askCluster({ ask, print, random });

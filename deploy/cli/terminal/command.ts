@@ -70,7 +70,7 @@ export interface CommandOptions extends ConfigOption, JsonOption {}
 /** In the working folder. Commands that make a configuration make it there. */
 export const NEW_CONFIG = "hotspare.yaml";
 /** Where the configuration of an installed cluster is, as the units for systemd expect it. */
-const INSTALLED = "/etc/hotspare/hotspare.yaml";
+export const INSTALLED = "/etc/hotspare/hotspare.yaml";
 
 /** Where `hotspare up` makes its own. */
 const OF_UP = "hotspare-data/hotspare.yaml";

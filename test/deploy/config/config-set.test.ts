@@ -33,3 +33,10 @@ it.each([
   expect([code, err]).toEqual([exit, expect.stringContaining(reason)]);
   expect(now()).toBe(TEXT);
 });
+
+it("config set says to which machines the file must go, if there are others", async () => {
+  expect((await set("park.wait", "40s")).err).not.toContain("copy the file");
+  const far = "{ id: host-z, listen: '192.0.2.9:7100', control: '192.0.2.9:7101', data: ./z }";
+  writeFileSync(file, readFileSync(file, "utf8").replace(/^hosts:\n/m, `hosts:\n  - ${far}\n`));
+  expect((await set("park.wait", "41s")).err).toContain("copy the file to the machines of host-z");
+});
