@@ -125,7 +125,12 @@ function heardOf(
 ): Pick<ProxyAnswer, "health" | "agrees" | "reason"> {
   const { health = "unknown", agrees = null } = entryOf(view, id) ?? {};
   if (health === "unknown") return { health: isHidden ? "unknown" : "down", agrees: null, reason };
-  return { health, agrees, reason: `${reason}; its health is as ${view.self} reports it` };
+  // Proxies compare only their pools.
+  return {
+    health,
+    agrees: agrees && differenceText(heardView(id, view), view) === null,
+    reason: `${reason}; its health is as ${view.self} reports it`,
+  };
 }
 
 /**

@@ -15,6 +15,7 @@ import type { PoolStatus } from "../status-view.ts";
 import { clusterAddresses } from "../address-view.ts";
 import { addressFindings } from "./address-findings.ts";
 import { failing, refusingWrites, takingOver, unserved, vaultAway, withoutSuccessor } from "./pool-findings.ts";
+import { isServedElsewhere, partlyReached } from "./reach-findings.ts";
 import { silentHosts, silentProxies } from "./silent-findings.ts";
 
 /** Proxies may need this long to agree. Until then a host that could take over is about to. */
@@ -33,18 +34,22 @@ export function findings(status: ProxyStatus, around: Around = UNDER_SYSTEMD): r
 /** The one list of findings. */
 export function findingsOf(view: JudgedView, around: Around): readonly Finding[] {
   const { causes, others } = certificateFindings(view, around);
+  const unrouted = view.pools.filter((pool) => !isServedElsewhere(pool, view));
+  const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
   return [
     ...vaultAway(view).map(withEvents),
     ...refusingWrites(view),
     ...failing(view),
     ...causes,
-    ...unserved(view, around).map(withEvents),
+    ...(reach.get("bad") ?? []),
+    ...unserved({ ...view, pools: unrouted }, around).map(withEvents),
     // The pool that is being taken over may be the empty one in its place.
     ...lostFindings(view),
     ...takingOver(view).map(withEvents),
     ...memberFindings(view),
     ...addressFindings(view).map(withEvents),
     ...withoutSuccessor(view, around),
+    ...(reach.get("warn") ?? []),
     ...silentProxies(view, around).map(withEvents),
     ...silentHosts(view, around).map(withEvents),
     ...jobFindings(view, around),

@@ -341,3 +341,37 @@ test("the status page, like the doctor, does not count a holder whose machine ha
   expect(finding).toMatchObject({ tone: "bad", headline: "No proxy has the address 10.0.0.100/24." });
   expect(finding?.lines?.map(({ level }) => level)).toEqual(["error", "warning"]);
 });
+
+describe("where only some proxies reach a host, the page names them", () => {
+  /** Returns the findings of a proxy beside another one that sees the hosts so. */
+  const beside = (world: World, sees: Record<string, string>, primaryId: string | null) => {
+    // Alone it has no majority for a takeover.
+    const alone = statusOf(world);
+    const status = {
+      ...alone,
+      pools: alone.pools.map((pool) => (pool.primary ? pool : { ...pool, state: "waiting" })),
+    };
+    const [own] = status.proxies;
+    const pools = [{ id: "main", epoch: 1, primary: primaryId }];
+    const other = own === undefined ? [] : [{ ...own, id: "proxy-9", sees: { ...own.sees, ...sees }, pools }];
+    return findings(
+      { ...status, proxies: [...status.proxies, ...other] },
+      { ...UNDER_SYSTEMD, waitingMs: () => 8000 },
+    ).map(({ tone, headline }) => `${tone}: ${headline}`);
+  };
+
+  test("at a proxy that reaches all", () => {
+    expect(beside(followed(), { [B]: "down" }, A)).toEqual([
+      expect.stringMatching(/^warn: proxy-9 cannot reach host-b/),
+    ]);
+    expect(beside(followed(), { [A]: "down" }, null)).toEqual([
+      expect.stringMatching(/^bad: proxy-9 cannot reach host-a/),
+    ]);
+  });
+
+  test("at the proxy that lacks the primary, which does not say that no host serves", () => {
+    const found = beside(followed().dead(A), { [A]: "up" }, A);
+    expect(found[0]).toMatch(/^bad: .* cannot reach host-a, although proxy-9 can/);
+    expect(found.join()).not.toMatch(/No host serves|not served/);
+  });
+});

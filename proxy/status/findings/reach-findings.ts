@@ -1,0 +1,39 @@
+/** Hosts that some proxies reach and others do not. Each proxy alone would call them well, or dead. Pure. */
+import { trouble, warning } from "./finding-line.ts";
+import { bad, namesOf, step, warn, type Finding } from "./finding.ts";
+import type { JudgedView } from "./judged-view.ts";
+import type { PoolStatus } from "../status-view.ts";
+
+export function partlyReached({ hosts, proxies, pools: own }: JudgedView): readonly Finding[] {
+  // Proxies learn of a death one after the other.
+  if (own.some(({ state }) => state === "taking-over")) return [];
+  return hosts.flatMap(({ id: host, offline = null }) => {
+    const seeing = (verdict: string) => proxies.filter(({ sees }) => sees?.[host] === verdict);
+    const [blind, others] = [seeing("down"), seeing("up")];
+    if (offline !== null || blind.length === 0 || others.length === 0) return [];
+    const serves = [...own, ...others.flatMap(({ pools }) => pools ?? [])].some(({ primary }) => primary === host);
+    const text = `${namesOf(blind)} cannot reach ${host}, although ${namesOf(others)} can`;
+    const harm = serves
+      ? `${host} serves. Requests that arrive at ${namesOf(blind)} wait for a while, then they fail with 503.`
+      : `If ${host} took over, requests at ${namesOf(blind)} would not get to it.`;
+    const cure = `let the machine of ${namesOf(blind)} connect to the addresses listen and control of ${host}: look at firewalls and routes`;
+    const look = step(
+      `Let ${namesOf(blind)} reach ${host}.`,
+      "It runs. Look at firewalls and routes. On that machine:",
+      "hotspare doctor",
+    );
+    const line = warning("network", text, cure, { follows: [[trouble.network, trouble.node(host)]] });
+    return [{ ...(serves ? bad : warn)(`${text}.`, harm, look), lines: [line] }];
+  });
+}
+
+/** Returns whether another proxy has a route to the pool's newest primary. No takeover would help then. */
+export const isServedElsewhere = ({ id, epoch }: PoolStatus, { proxies, hosts }: JudgedView): boolean =>
+  proxies.some(({ pools, sees }) =>
+    pools?.some(
+      (seen) =>
+        seen.id === id &&
+        seen.epoch >= epoch &&
+        hosts.some((host) => host.id === seen.primary && host.health === "down" && sees?.[host.id] === "up"),
+    ),
+  );
