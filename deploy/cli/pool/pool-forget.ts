@@ -2,19 +2,19 @@
 import { HotspareError } from "../../../shared/errors.ts";
 import { poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
 import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
-import type { CommandOperation } from "../cluster/operation.ts";
-import { decideOnPool, NAMED_POOL, onKnownPool, poolOutcome, type PoolOrder } from "./pool-operation.ts";
+import type { CommandOperation, Order } from "../cluster/operation.ts";
+import { decideOnPool, NAMED_POOL, onKnownPool, onPool, poolOutcome, type PoolOrder } from "./pool-operation.ts";
 import { stillIn } from "./pool-still-running.ts";
 
 export const poolForget: CommandOperation = {
   title: "Forget a pool",
   about:
-    "Removes an exported pool from the configuration of this cluster, whatever a copy of the file says. Its folder stays in the vault.",
+    "Removes an exported pool from the configuration of this cluster, whatever a copy of the file says, or ends the warning about a pool that no configuration has. Its folder stays in the vault.",
   examples: ["hotspare pool forget orders --yes"],
   fields: [NAMED_POOL],
   asks: true,
   plan: async (given) => {
-    const order = onKnownPool(given);
+    const order = isLost(given) ? onPool(given) : onKnownPool(given);
     const { pool, snapshot } = order;
     requireForgettable(order);
     return {
@@ -28,19 +28,33 @@ export const poolForget: CommandOperation = {
     };
   },
   run: async (given) => {
-    const order = onKnownPool(given);
+    const order = isLost(given) ? onPool(given) : onKnownPool(given);
     const { pool } = order;
     requireForgettable(order);
-    const decided = await decideOnPool(order, { type: "pool-forget", pool });
+    const decided = await decideOnPool(isLost(order) ? await exported(order) : order, { type: "pool-forget", pool });
     const text = `pool ${pool} is forgotten. Its folder pools/${pool} stays in the vault. Running nodes delete the pool from their copies of the configuration`;
     return poolOutcome(pool, decided, "forgotten", text);
   },
 };
 
+/** Hosts let only an exported pool be forgotten. Returns the order for the decision after that one. */
+async function exported(order: PoolOrder): Promise<PoolOrder> {
+  await decideOnPool(order, { type: "pool-export", pool: order.pool });
+  return { ...order, snapshot: await order.client.snapshot() };
+}
+
+/** Returns whether hosts have found the pool in the vault, and none of them has it in its configuration. */
+const isLost = ({ subject, snapshot, client }: Order): boolean =>
+  snapshot.hosts.some(({ report }) => report?.lostPools?.includes(subject)) &&
+  snapshot.hosts.every(({ report }) => report?.pools.every(({ pool }) => pool !== subject) !== false) &&
+  client.config.pools.every(({ id }) => id !== subject) &&
+  !poolDecisions(snapshot.decisions).forgotten.includes(subject);
+
 /** @throws {HotspareError} HS_DECISION_REFUSED, HS_OPERATION_BUSY if a host still runs it. */
-function requireForgettable({ client, pool, snapshot }: PoolOrder): void {
+function requireForgettable(order: PoolOrder): void {
+  const { client, pool, snapshot } = order;
   const decided = poolDecisions(snapshot.decisions);
-  if (decided.forgotten.includes(pool)) return;
+  if (decided.forgotten.includes(pool) || isLost(order)) return;
   if (exportEntry(decided, pool) === null)
     throw new HotspareError("HS_DECISION_REFUSED", { reason: `pool ${pool} is served here. Export it first` });
   if (client.config.pools.length === 1)

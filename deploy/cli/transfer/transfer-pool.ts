@@ -292,7 +292,9 @@ class Transfer {
   }
 
   #inTheWay(what: string): HotspareError {
-    return this.#occupied(`${what}. If nobody needs it, move ${poolFolder(this.#options.pool)} out of the vault`);
+    return this.#occupied(
+      `${what}. Give the pool another name here, with --pool for its old one. Or, if the vault is a folder and nobody needs what is there, move ${poolFolder(this.#options.pool)} out of the vault`,
+    );
   }
 
   #occupied(reason: string): HotspareError {

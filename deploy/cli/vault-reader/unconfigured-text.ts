@@ -13,12 +13,13 @@ export function unconfiguredText({ pool, records, stateBytes, writtenMs }: Uncon
 /**
  * An id without data is not worth writing back. Neither is that of a pool that began by mistake in the place of one that
  * serves again, because that one would be lost in turn. `newer`: the pool that has taken its place; `null`: none has.
- * `place`: that of the vault.
+ * `place`: that of the vault. `app`: the application that it probably had.
  */
 export function unconfiguredAdvice(
   { pool, hasData, writes }: UnconfiguredPool,
   newer: string | null,
   place: string,
+  app: string | null = null,
 ): string {
   const away = awayText(pool, place);
   if (!hasData) return `no client has written to it: ${away}`;
@@ -27,12 +28,12 @@ export function unconfiguredAdvice(
   const made =
     writes === null ? "clients wrote to it" : `${writes} ${writes === 1 ? "write was" : "writes were"} made there`;
   // Without routes of its own it would have those of the pool that serves now, which no configuration may.
-  const line = `- { id: ${pool}, routes: [{ path: /${pool} }] }`;
-  return `${made}: get the data with ${restore(pool)}, then ${away}; to serve it beside the other pools, add the line \`${line}\` to every copy of the configuration, with a path that is free`;
+  const line = `- { id: ${pool}, ${app === null ? "" : `app: ${JSON.stringify(app)}, `}routes: [{ path: /${pool} }] }`;
+  return `${made}: get the data with ${restore(pool)}, then ${away}; to serve it beside the other pools, add the line \`${line}\` to every copy of the configuration, with a path that is free, and with the app that it had, or its run and data`;
 }
 
 /** Only in a folder can people move the files of a pool. */
 export const awayText = (pool: string, place: string): string =>
-  isFolder(place) ? `move the folder pools/${pool} out of the vault` : "leave it in the vault, where it does no harm";
+  isFolder(place) ? `move the folder pools/${pool} out of the vault` : `run hotspare pool forget ${pool}`;
 
 const restore = (pool: string): string => `hotspare restore --pool ${pool} --to ${pool}.db`;

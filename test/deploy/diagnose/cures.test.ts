@@ -9,6 +9,7 @@ import { createServer, type Server } from "node:https";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { awayText } from "../../../deploy/cli/vault-reader/unconfigured-text.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { Authority } from "../../certificates.ts";
 import { WallClocks } from "../../chaos/wall-clocks.ts";
@@ -188,7 +189,9 @@ describe("the doctor's first advice helps when", () => {
 
     await until(async () => !(await page()).includes("The vault still holds"), PATIENTLY);
 
-    const left = await unconfigured();
+    // The other host may still have it open.
+    let left: Found | undefined;
+    await until(async () => (left = await unconfigured()) !== undefined, PATIENTLY);
     expect(left?.text).toMatch(/pool renamed/);
     expect((await hotspare(["status", "--config", nodes.configOf("host-a")])).out).not.toContain(
       "the vault still holds",
@@ -249,6 +252,25 @@ describe("the doctor's first advice helps when", () => {
     renameSync(join(nodes.folder, "vault", folder), join(nodes.folder, "mian"));
     expect(await unconfigured()).toBeUndefined();
     await contentAt("host-a");
+  });
+
+  test("a pool that began by mistake is forgotten, as in a vault from which nobody can move it", async () => {
+    const statusOf = async (path: string): Promise<number> => (await fetch(`${nodes.url()}/spaces/${path}`)).status;
+    const page = async (): Promise<string> =>
+      await (await fetch(`http://127.0.0.1:${nodes.proxies.get("proxy-1")?.control}/`)).text();
+    namePool("stray");
+    await until(async () => (await statusOf("old")) === 404, PATIENTLY);
+    expect((await put("a", "{}")).status).toBe(201);
+    const [, , ...words] = awayText("stray", "s3://bucket/prefix").split(" ");
+    const forget = () =>
+      hotspare([...words, "--yes", "--config", nodes.configOf("host-a")], { clock: systemClock, env: process.env });
+    expect((await forget()).err).toContain("Export it first");
+    namePool("main");
+    await until(async () => (await page()).includes("The vault still holds pool stray"), PATIENTLY);
+    expect(await forget()).toMatchObject({ code: 0, out: expect.stringContaining("is forgotten") });
+    await until(async () => !(await page()).includes("The vault still holds"), PATIENTLY);
+    expect(await unconfigured()).toBeUndefined();
+    expect(await statusOf("old")).toBe(200);
   });
 
   test("a pool was replaced by an import of its data, as after a backup of the vault", async () => {

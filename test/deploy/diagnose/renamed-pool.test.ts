@@ -61,7 +61,7 @@ test("nobody is told to move a folder out of a vault that is none", () => {
 });
 
 test("the line that serves the old pool beside the new one is valid", () => {
-  const advice = unconfiguredAdvice(ORDERS, null, "/vault");
+  const advice = unconfiguredAdvice(ORDERS, null, "/vault", "/srv/my shop/app.ts");
   const [, line = ""] = /add the line `(.*)` to every copy/.exec(advice) ?? [];
   const text = `cluster: demo
 secret: { file: cluster.key }
@@ -73,4 +73,5 @@ pools:
   ${line}
 `;
   expect(configOf(text).pools.map(({ id }) => id)).toEqual(["main", "orders"]);
+  expect(configOf(text).pools[1]?.app).toBe("/srv/my shop/app.ts");
 });

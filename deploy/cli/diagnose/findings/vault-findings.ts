@@ -73,19 +73,20 @@ function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly FindingLin
  */
 function unconfigured(lost: UnconfiguredPool, { pools }: Seen, { status, config }: DoctorFacts): FindingLine {
   const place = config.vault.directory;
+  const app = config.pools.find(({ run }) => run === null)?.app ?? null;
   const text = unconfiguredText(lost);
   const stateOf = (pool: string): string | undefined => status.pools.find(({ id }) => id === pool)?.state;
   const replacing = pools.filter((one) => stateOf(one.pool) !== "exported" && isNewer(one, lost));
   const [newer] = replacing;
   // Nobody could do anything about it.
   if (!lost.hasData && !isFolder(place)) return ok(SUBJECT, `${text}; no client has written to it`);
-  if (newer === undefined || !lost.hasData) return warning(SUBJECT, text, unconfiguredAdvice(lost, null, place));
+  if (newer === undefined || !lost.hasData) return warning(SUBJECT, text, unconfiguredAdvice(lost, null, place, app));
   const imported = replacing.find(({ isImported }) => isImported);
   if (imported !== undefined)
     return warning(
       SUBJECT,
       `${text}; pool ${imported.pool} was imported later`,
-      `if the pools that serve now have its data, ${awayText(lost.pool, place)}; otherwise ${unconfiguredAdvice(lost, null, place)}`,
+      `if the pools that serve now have its data, ${awayText(lost.pool, place)}; otherwise ${unconfiguredAdvice(lost, null, place, app)}`,
     );
   const what = stateOf(newer.pool) === "serving" ? "serves now" : "takes its place";
   const advice = unconfiguredAdvice(lost, newer.pool, place);
