@@ -17,6 +17,7 @@ import { peerStateOf } from "../core/gossip/gossip.ts";
 import { candidates } from "../core/failover/candidates.ts";
 import { hostLoad } from "../core/failover/host-load.ts";
 import { isUnreached, type HostHealth, type Verdict } from "../core/health/host-health.ts";
+import type { FailureKind } from "../core/health/probe-estimator.ts";
 import type { ObservationContent } from "../core/gossip/observation.ts";
 import { reportedHost } from "./busy-workers.ts";
 import { backupStatus } from "./backup-status.ts";
@@ -246,13 +247,13 @@ function hostStatus(health: HostHealth, source: StatusSource): ProxyStatus["host
   const isKnown = isCurrent(health, source);
   const { pools = [], duplicate } = report?.body ?? {};
   // Its alarms may tell why it is down, but its work has ended.
-  const lasting = isDown ? { pools: pools.map(({ work: _, ...pool }) => pool) } : { pools, duplicate };
+  const lasting = isDown ? { pools: pools.map((pool) => ({ ...pool, work: undefined })) } : { pools, duplicate };
   const own = reportedHost(lasting, vault, rules.settings.hangMs);
   return {
     id,
     ...own,
     health: verdict.type,
-    reason: isUnreached(health) ? "data-unreachable" : "reason" in verdict ? verdict.reason : null,
+    reason: presentReason(health),
     offline: exclusionReason(state.decisions, id),
     ...(isKnown ? clockStatus(id, clocks, isDown ? null : (report?.body.quarantined ?? null)) : UNKNOWN_CLOCK),
     version: report?.body.version ?? null,
@@ -267,6 +268,24 @@ function hostStatus(health: HostHealth, source: StatusSource): ProxyStatus["host
     hanging: isDown ? [] : own.hanging,
   };
 }
+
+/** The verdict keeps the first reason for which a host was down. People need the one that holds now. */
+function presentReason(health: HostHealth): string | null {
+  const { verdict, control } = health;
+  if (verdict.type !== "down") return "reason" in verdict ? verdict.reason : null;
+  if (isUnreached(health)) return "data-unreachable";
+  return control.lastFailure === null ? verdict.reason : DOWN_REASONS[control.lastFailure];
+}
+
+const DOWN_REASONS: Readonly<Record<FailureKind, string>> = {
+  refused: "refused",
+  reset: "refused",
+  timeout: "missed",
+  unreachable: "missed",
+  local: "missed",
+  rejected: "rejected",
+  invalid: "invalid",
+};
 
 /** From the answer of a host to a proxy. */
 const CLIENT = /^the client's certificate is not trusted: /;

@@ -68,18 +68,18 @@ export const isOffline = ({ offline = null }: HostStatus): boolean => offline !=
 const bringBack = ({ id, offline }: HostStatus): Step =>
   step(`Bring ${id} back online.`, `It takes no part: ${offline}`, `hotspare node online ${id}`);
 
-const startHost = ({ id, reason, version }: HostStatus, { startCommand }: Around): Step =>
-  reason === "data-unreachable"
-    ? step(
-        `Let the proxies reach ${id}.`,
-        "It runs, but they cannot connect to its address for requests. A firewall may be in the way.",
-        "hotspare doctor",
-      )
-    : step(
-        version === null ? `Start ${id}.` : `Start ${id} again.`,
-        whyStart({ reason, version }),
-        startCommand("host", id),
-      );
+function startHost({ id, reason, version }: HostStatus, { startCommand }: Around): Step {
+  const why = reason === null ? undefined : RUNS[reason];
+  if (why !== undefined) return step(`Let the proxies reach ${id}.`, why, "hotspare doctor");
+  const order = version === null ? `Start ${id}.` : `Start ${id} again.`;
+  return step(order, whyStart({ reason, version }), startCommand("host", id));
+}
+
+/** Reasons of a host that needs no start. */
+const RUNS: Readonly<Record<string, string>> = {
+  "data-unreachable": "It runs, but they cannot connect to its address for requests. A firewall may be in the way.",
+  rejected: "It runs, but it and the proxies reject one another. Look at its certificate, its secret and its clock.",
+};
 
 /** A host that this proxy never heard of has no version. */
 function whyStart({ reason, version }: Pick<HostStatus, "reason" | "version">): string {

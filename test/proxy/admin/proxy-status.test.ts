@@ -180,3 +180,21 @@ test("the status says nothing more of a host's work when that host is dead", () 
   world.dead(B);
   expect(alarms()).toEqual([]);
 });
+
+test("the status says why a host is down now, and not why it became so", () => {
+  const world = new World().atWork();
+  const shown = (): string => {
+    const { health, reason } = statusAt(world).hosts.find(({ id }) => id === B) ?? {};
+    return `${health} ${reason}`;
+  };
+  for (let probes = 0; probes < 8; probes += 1) {
+    const sentMs = world.after(250).nowMs;
+    world.tell({ type: "probeAnswered", host: B, sentMs, report: report(B) });
+    world.tell({ type: "dataFailed", host: B, sentMs, kind: "timeout" });
+  }
+  expect(shown()).toBe("down data-unreachable");
+  world.dead(B);
+  expect(shown()).toBe("down refused");
+  world.after(250).tell({ type: "probeFailed", host: B, sentMs: world.nowMs, kind: "rejected" });
+  expect(shown()).toMatch(/ rejected$/);
+});
