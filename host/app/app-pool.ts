@@ -4,6 +4,8 @@
  */
 import type { IncomingMessage } from "node:http";
 import type { FastifyBaseLogger, FastifyRequest } from "fastify";
+import type { Clock } from "../../shared/clock.ts";
+import { withTimeout } from "../../shared/deadline.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { Sha256 } from "../../shared/ids.ts";
 import { traceCall, type CallTrace } from "../../shared/runtime/application-place.ts";
@@ -23,6 +25,9 @@ import type { TraceBudget } from "./calls/trace-budget.ts";
 const NO_REQUEST_HASH = "0".repeat(64) as Sha256;
 
 const NO_REQUEST: WriteOrigin = { request: null };
+const EVENTS: readonly PoolEvent[] = ["primary", "standby", "change"];
+/** So long a write waits for the rest of its request's body. */
+const REST_MS = 2000;
 
 export class AppPool implements Pool {
   readonly #access: PoolAccess;
@@ -80,6 +85,7 @@ export class AppPool implements Pool {
   }
 
   on(event: PoolEvent, listener: () => void): () => void {
+    if (!EVENTS.includes(event)) throw misuse(`pool.on knows ${EVENTS.join(", ")}, and no ${JSON.stringify(event)}`);
     return this.#access.on(event, () => this.#call(event, listener));
   }
 
@@ -122,6 +128,9 @@ export class AppPool implements Pool {
   }
 
   async #writeFor(scope: RequestScope, name: string | null, run: WriteRun<unknown>): Promise<Written> {
+    const rest = scope.restOfBody;
+    if (rest !== null && this.#watch !== null)
+      await withTimeout(rest, undefined, { clock: this.#watch.clock, timeoutMs: REST_MS });
     const key = scope.claimWrite(name);
     let seen: number | null = null;
     try {
@@ -167,8 +176,8 @@ export class AppPool implements Pool {
     return serving ? { lsn, logTimeMs } : { lsn };
   }
 
-  #requireScope(request: FastifyRequest): RequestScope {
-    const scope = this.scopeOf(request);
+  #requireScope(request: FastifyRequest | undefined): RequestScope {
+    const scope = request === undefined ? null : this.scopeOf(request);
     if (scope === null) throw misuse("the first argument must be a request of this server or a string");
     return scope;
   }
@@ -247,6 +256,7 @@ const { write: WRITE, read: READ } = AppPool.prototype;
 
 /** What finds the mistakes of an application that uses the pool. Hotspare's own use needs none of it. */
 interface ApplicationWatch {
+  readonly clock: Clock;
   /** Calls outside of requests. */
   readonly background: PoolCalls;
   readonly reads: TraceBudget;

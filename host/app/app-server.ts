@@ -13,6 +13,7 @@ import Fastify, {
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
+import { placeOfCall, traceCall } from "../../shared/runtime/application-place.ts";
 import { problemOf, PROBLEM_TYPE } from "../../shared/wire/problem.ts";
 import {
   EPOCH_HEADER,
@@ -79,9 +80,10 @@ export class AppServer {
     const slips = new SlipLog(options.log);
     const background = new PoolCalls({ tell: (slip) => slips.failed(slip, null), isOver: () => true });
     const { clock, settings = standardAppSettings } = options;
-    const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips) };
+    const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips), clock };
     const pool = new AppPool(options.access, options.log, options.files ?? null, watch);
     installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
+    warnOfListening(server.fastify, options.log);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
     try {
@@ -122,6 +124,17 @@ export class AppServer {
   }
 }
 
+/** People paste it from a server of their own. With `await` it waits for the very plugin that calls it. */
+function warnOfListening(fastify: FastifyInstance, log: FastifyBaseLogger): void {
+  const listen = fastify.listen.bind(fastify) as (...options: readonly unknown[]) => unknown;
+  const warning = (...options: readonly unknown[]): unknown => {
+    const reason = `remove the call at ${placeOfCall(traceCall(warning), null)}. The host listens for it`;
+    log.warn({ reason }, "the application calls listen");
+    return listen(...options);
+  };
+  fastify.listen = warning as FastifyInstance["listen"];
+}
+
 interface ScopeParts {
   readonly pool: AppPool;
   readonly access: PoolAccess;
@@ -157,6 +170,14 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     const scope = pool.scopeOf(request);
     if (scope === null) done();
     else scope.calls.enter(done);
+  });
+  fastify.addHook("onRoute", (route) => {
+    const { handler } = route;
+    route.handler = function (request, reply) {
+      const scope = pool.scopeOf(request);
+      if (scope !== null) scope.isHandled = true;
+      return handler.call(this, request, reply);
+    };
   });
   fastify.addHook("onError", (request, _reply, _error, done) => {
     const scope = pool.scopeOf(request);

@@ -31,6 +31,8 @@ export class RequestScope {
   hasThrown = false;
   /** Whether that failure is one of a call that was not awaited, which the log has already. */
   hasSlipped = false;
+  /** Whether the handler has begun, after all hooks. */
+  isHandled = false;
   readonly #request: FastifyRequest;
   readonly #reply: FastifyReply;
   readonly #force: (reply: FastifyReply, failure: HotspareError) => void;
@@ -112,6 +114,24 @@ export class RequestScope {
   get bodyBytes(): number {
     const { body, headers } = this.#request;
     return body === undefined || body === null || isStream(body) ? 0 : Number(headers["content-length"] ?? 0);
+  }
+
+  /**
+   * Resolves when the rest of a body has arrived that the application is reading; `null`: there is none. A parser of forms hands
+   * out the last file a moment before that.
+   */
+  get restOfBody(): Promise<void> | null {
+    return this.#request.raw.readableDidRead ? (this.#hash?.rest ?? null) : null;
+  }
+
+  /**
+   * An answer waits. If a hook has sent it, Fastify must take it for sent, and run no further hook and no handler: that hook
+   * may have refused the client. Returns a function that ends this. A handler's answer stays unsent, because Fastify would only
+   * log an error that comes after it.
+   */
+  skipHandler(): () => void {
+    if (!this.isHandled) Object.defineProperty(this.#reply, "sent", { value: true, configurable: true });
+    return () => void Reflect.deleteProperty(this.#reply, "sent");
   }
 
   /**
@@ -198,6 +218,7 @@ interface Held {
   readonly calls: PoolCalls;
   /** Whether the answer must wait for them. */
   readonly mustWait: boolean;
+  skipHandler(): () => void;
 }
 
 /**
@@ -212,7 +233,9 @@ function holdEnd(raw: ServerResponse, request: Held, fail: (error: unknown) => v
     if (isHeld) return raw;
     if (!request.mustWait) return end(...rest);
     isHeld = true;
+    const endSkipping = request.skipHandler();
     void request.calls.over().then((slip) => {
+      endSkipping();
       Reflect.deleteProperty(raw, "end");
       if (slip?.failure) fail(slip.failure.error);
       else end(...rest);

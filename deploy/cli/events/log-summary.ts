@@ -122,8 +122,9 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`job ${text(fields["job"])} (${text(fields["id"])}) ended the process of its worker`, fields),
     [SLIP_FAILED]: (fields) => {
       const { call, method } = fields;
-      const failed = `${text(call)} failed, and an \`await\` is missing before it`;
-      return mistake(method === undefined ? failed : `${requestOf(fields)}: ${failed}`, fields);
+      // In a timer or listener nobody waits for the function around it.
+      if (method === undefined) return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
+      return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
     [SLIP_WAITED]: (fields) =>
       mistake(

@@ -15,6 +15,7 @@ export class RequestHash {
   readonly #hash: Hash;
   #complete: boolean;
   #digest: Sha256 | null = null;
+  #completed: PromiseWithResolvers<void> | null = null;
 
   /** Create it before any of the body is read, in the first hook. */
   constructor(request: IncomingMessage) {
@@ -23,11 +24,16 @@ export class RequestHash {
     if (!this.#complete) this.#tap(request);
   }
 
+  /** Resolves when the rest of the body has arrived; `null`: it has. */
+  get rest(): Promise<void> | null {
+    return this.#complete ? null : (this.#completed ??= Promise.withResolvers()).promise;
+  }
+
   /** Returns the hash. @throws {HotspareError} HS_WRITE_MISUSE if the body has not arrived completely */
   digest(): Sha256 {
     if (!this.#complete) {
       throw new HotspareError("HS_WRITE_MISUSE", {
-        reason: "the request's body must be read to its end before the write",
+        reason: "the request's body must be read to its end before the write, with all parts of a form",
       });
     }
     this.#digest ??= this.#hash.digest("hex") as Sha256;
@@ -41,6 +47,7 @@ export class RequestHash {
       if (chunk === null) this.#complete = true;
       else if (typeof chunk === "string") this.#hash.update(chunk, encoding ?? "utf8");
       else this.#hash.update(chunk);
+      if (chunk === null) this.#completed?.resolve();
       return push(chunk, encoding);
     };
   }

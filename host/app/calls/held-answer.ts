@@ -13,6 +13,7 @@ interface HeldScope {
   /** Whether the handler has failed. */
   readonly hasThrown: boolean;
   hasSlipped: boolean;
+  skipHandler(): () => void;
 }
 
 export interface Answer {
@@ -29,12 +30,14 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
   const own = { isError: scope.hasThrown };
   if (held.get(reply)?.isError === own.isError) return discard(payload);
   held.set(reply, own);
+  const endSkipping = scope.skipHandler();
   const restoreHead = keepHead(reply);
   // A stream may fail before Fastify listens to it, which then finds the failure.
   if (payload instanceof Stream) payload.on("error", () => undefined);
   void scope.calls.over().then((slip) => {
     if (scope.hasThrown !== own.isError) return discard(payload);
     held.delete(reply);
+    endSkipping();
     if (reply.sent || reply.raw.headersSent) return giveUp(reply, payload, own.isError);
     restoreHead();
     if (!slip?.failure || own.isError) return send(null);

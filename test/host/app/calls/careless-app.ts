@@ -1,7 +1,7 @@
 /** Each route forgets an `await` in another way, or only seems to. */
-import { EventEmitter } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { Readable } from "node:stream";
-import type { FastifyRequest } from "fastify";
+import type { FastifyReply, FastifyRequest } from "fastify";
 import { fileTables, type App, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
 export const schema: SchemaEntry[] = [
@@ -14,6 +14,10 @@ const add =
   (db) =>
     db.prepare("insert into t (name) values (?)").run(name);
 const bad = add("taken");
+const REFUSALS: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
+  "/refused": (reply) => reply.code(401).send("log in"),
+  "/refused-raw": ({ raw }) => raw.writeHead(401).end("log in"),
+};
 
 // oxlint-disable-next-line import/no-default-export -- an application is the default export of its module
 export default (async (app, { pool }) => {
@@ -169,6 +173,24 @@ export default (async (app, { pool }) => {
     });
   });
   app.post("/sent-returned", async (request, reply) => await pool.read(request, () => reply.code(404).send("first")));
+  for (const [path, refuse] of Object.entries(REFUSALS)) {
+    const check = async (request: FastifyRequest, reply: FastifyReply): Promise<void> => {
+      void pool.write(request, "audit", add(`audit ${path}`));
+      refuse(reply);
+    };
+    const enter = async (request: FastifyRequest) => await pool.write(request, add("secret"));
+    app.post(path, { preHandler: [check, enter] }, enter);
+  }
+  // As a parser of forms does, which has the file before the body ends.
+  app.addContentTypeParser("x/form", (_request, _body, done) => done(null));
+  app.post("/form", async (request) => {
+    await once(request.raw, "data");
+    return (await pool.write(request, add("form"))).value;
+  });
+  app.post("/wrong-calls", async () => {
+    const wrong = [async () => pool.on("leader" as never, () => undefined), () => pool.write(undefined as never, bad)];
+    return await Promise.all(wrong.map((call) => call().catch(String)));
+  });
   // Nobody waits any more, or ever did.
   app.post("/late", async (request, reply) => {
     await reply.send("ok");

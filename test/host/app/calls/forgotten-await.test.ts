@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
+import { request, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
@@ -93,6 +94,32 @@ it.each(["/sent-bad", "/sent-then-bad", "/sent-then-text", "/sent-returned"])(
     expect(await names()).toContain("taken");
   },
 );
+
+it.each(["/refused", "/refused-raw"])("a hook whose refusal waits for a call stops the handler: %s", async (path) => {
+  const answer = await fetch(`${address}${path}`, { method: "POST" });
+  expect([answer.status, await answer.text()]).toEqual([401, "log in"]);
+  expect(await names()).toContain(`audit ${path}`);
+  expect(await names()).not.toContain("secret");
+});
+
+it("a write waits for the end of a body that the application is reading", async () => {
+  const sent = request(`${address}/form`, {
+    method: "POST",
+    headers: { "content-type": "x/form", "idempotency-key": "k" },
+  });
+  const answered = once(sent, "response") as Promise<[IncomingMessage]>;
+  sent.write("the file");
+  expect(await names()).not.toContain("form");
+  sent.end("its end");
+  expect((await answered)[0].resume().statusCode).toBe(200);
+});
+
+it("an unknown event and a missing first argument are named", async () => {
+  expect(await (await fetch(`${address}/wrong-calls`, { method: "POST" })).json()).toEqual([
+    expect.stringMatching(/pool.on knows .*primary.*, and no "leader"/),
+    expect.stringContaining("the first argument must be"),
+  ]);
+});
 
 it.each(["/helper", "/wrapped", "/after-a-read"])(
   "a failed write makes its request fail when only the function around it lacks an `await`: %s",
