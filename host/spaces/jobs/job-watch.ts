@@ -19,7 +19,6 @@ export interface Wanted {
 export interface JobWatchOptions {
   readonly pool: Pick<Pool, "read" | "on">;
   readonly clock: Clock;
-  readonly maxWorkers?: number;
 }
 
 const MAX_WORKERS = 4096;
@@ -66,8 +65,7 @@ export class JobWatch {
 
   /** The caller must end it. @throws {HotspareError} HS_WRITE_OVERLOAD */
   open(wanted: Wanted): WaitingWorker {
-    const accepted = this.#options.maxWorkers ?? MAX_WORKERS;
-    if (this.#workers.size >= accepted) throw new HotspareError("HS_WRITE_OVERLOAD", { accepted });
+    if (this.#workers.size >= MAX_WORKERS) throw new HotspareError("HS_WRITE_OVERLOAD", { accepted: MAX_WORKERS });
     const entry: Entry = { wanted, wake: null, isOver: false };
     this.#workers.add(entry);
     return {
