@@ -6,7 +6,7 @@ import { DatabaseSync } from "node:sqlite";
 import { reasonOf } from "../../../shared/errors.ts";
 import { SqliteConnection } from "../../../host/store/sqlite/connection.ts";
 import { findViolations } from "../../../host/store/schema/schema-rules.ts";
-import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { mendTriggers } from "./mend-triggers.ts";
 import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
 
@@ -54,7 +54,7 @@ function tablesWith(
 
 function ownProblems(source: SourceFile, definitions: readonly Definition[]): readonly SchemaProblem[] {
   return definitions.flatMap((definition) => {
-    const reason = violationOf(source, definition.sql, definition);
+    const reason = violationOf(source, definition.sql, definition) ?? unwritten(definition, definitions);
     if (reason === null) return [];
     const suggestion = definition.type === "table" && !isVirtual(definition) ? suggestTable(source, definition) : null;
     const { type, name } = definition;
@@ -62,6 +62,16 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
     const advice = isCompared ? COMPARE : "";
     return [{ type, name, reason: `${reason}${advice}`, suggestion }];
   });
+}
+
+/** A pool accepts such a table, but it would stay empty for ever. */
+function unwritten(table: Definition, definitions: readonly Definition[]): string | null {
+  const isIndex = isVirtual(table) && /\busing\s+(?:fts5|rtree\w*)\b/i.test(table.sql);
+  const names = ({ type, sql }: Definition): boolean =>
+    type === "trigger" && foldName(sql).includes(foldName(table.name));
+  return isIndex && !definitions.some(names)
+    ? "in a pool only triggers write such a table, and none does. Copy its rows into an ordinary table, and index that as docs/store.md shows"
+    : null;
 }
 
 /** Returns the schema entries that an application needs for this file, with the suggestions applied. */

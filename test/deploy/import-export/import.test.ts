@@ -593,6 +593,12 @@ describe("hotspare import --schema", () => {
     ]);
   });
 
+  it("says with --schema how to keep the text of a full-text table that no trigger writes", async () => {
+    makeFile(source, "create virtual table f using fts5(body); insert into f values ('only here')");
+    const { out } = await pool.run("import", source, "--schema");
+    expect(out).toMatch(/table f: in a pool only triggers write .* Copy its rows into an ordinary table/);
+  });
+
   it("warns with --schema, too, that a copy in WAL mode may lack its newest rows", async () => {
     makeFile(source, "pragma journal_mode = wal; create table customer (id integer primary key, name text)");
     const { code, err } = await pool.run("import", source, "--schema");
