@@ -257,7 +257,7 @@ export class Handover {
       serving === null
         ? "No host serves it yet: the proxies wait for this one, or choose another"
         : `${serving.owner} serves it now`;
-    const reason = `it was released, but not taken over as planned: ${failures.join("; ")}. ${now}`;
+    const reason = `it was released, but not taken over as planned: ${[...new Set(failures)].join("; ")}. ${now}`;
     throw new HotspareError("HS_HANDOVER_REFUSED", { pool: pool.id, reason });
   }
 

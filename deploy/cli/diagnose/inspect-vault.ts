@@ -77,7 +77,8 @@ async function poolFiles(vault: Vault, pool: PoolId): Promise<PoolFileFacts> {
   const checkpointMs = read?.type === "manifest" ? read.manifest.wallMs : null;
   const recordsSince = slots.filter((at) => at > (newest?.slot ?? 0)).length;
   const began = { beganMs: first?.wallMs ?? null, isImported: first?.schema.some(isImportMark) ?? false };
-  return { pool, checkpointMs, recordsSince, ...began, broken: broken?.message ?? null };
+  const size = read?.type === "manifest" && { checkpointBytes: read.manifest.fileBytes };
+  return { pool, checkpointMs, ...size, recordsSince, ...began, broken: broken?.message ?? null };
 }
 
 /** Waits until the host's file changes, and returns the delay by both wall clocks. */

@@ -925,3 +925,15 @@ test.each([
   const all = found(facts({ status: { ...status, pools, hosts } }));
   expect(all.find(({ text }) => text.includes("it waits for host-b"))?.mend).toMatch(mend);
 });
+
+test("the doctor advises checkpoints in a full vault only after room was made, if they would not fit", () => {
+  const cure = (checkpointBytes: number): string | null | undefined => {
+    const full = vaultIs({
+      space: { freeBytes: 40 * 2 ** 20, freeInodes: 1e6 },
+      pools: [{ ...seen.pools[0]!, checkpointBytes }],
+    });
+    return found(full).find(({ subject }) => subject === "space")?.mend;
+  };
+  expect(cure(47 * 2 ** 20)).toMatch(/only after you have made room for both, at least 94/);
+  expect(cure(2 ** 20)).not.toContain("only after");
+});

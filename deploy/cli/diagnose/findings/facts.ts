@@ -95,6 +95,8 @@ export interface PoolFileFacts {
   readonly pool: string;
   /** When the newest checkpoint was made; `null`: there is none. */
   readonly checkpointMs: number | null;
+  /** Its size in the vault. Absent: there is none. */
+  readonly checkpointBytes?: number;
   readonly recordsSince: number;
   /** When a host served it for the first time, by that host's clock; `null`: never, or unknown. */
   readonly beganMs: number | null;

@@ -196,15 +196,21 @@ const MOUNTS: readonly {
   },
 ];
 
-function space({ space: { freeBytes, freeInodes } }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
+function space({ space: { freeBytes, freeInodes }, pools }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
   const inodes = Number.isFinite(freeInodes) ? `, ${freeInodes} inodes` : "";
   const text = `${formatBytes(freeBytes)}${inodes} free`;
+  // A checkpoint that does not fit only takes the last room.
+  const neededBytes = 2 * Math.max(0, ...pools.map(({ checkpointBytes = 0 }) => checkpointBytes));
+  const room =
+    neededBytes < freeBytes
+      ? ". They need room for twice the state"
+      : `, but only after you have made room for both, at least ${formatBytes(neededBytes)}`;
   if (freeBytes < MIN_BYTES || freeInodes < MIN_INODES)
     return [
       passingError(
         "space",
         `${text}: hosts reject writes`,
-        `free some space; hosts then accept writes again by themselves. If the journal fills the vault, run hotspare checkpoint twice: hosts delete its older part after ${formatDuration(config.cleanDelayMs)}`,
+        `free some space; hosts then accept writes again by themselves. If the journal fills the vault, hosts delete its older part ${formatDuration(config.cleanDelayMs)} after two checkpoints: run hotspare checkpoint twice${room}`,
         { states: [trouble.full] },
       ),
     ];
