@@ -45,6 +45,8 @@ interface Kept {
 }
 
 const TELL_MS = 5000;
+/** A host is silent if its tick has not moved for so long. Backups may be more frequent than its status. */
+const SILENT_MS = 10_000;
 /** A backup is restored on trial soon after this host has begun to make it, and then each day. */
 const FIRST_PROOF_MS = 10 * 60_000;
 const PROOF_MS = 24 * 60 * 60_000;
@@ -55,8 +57,8 @@ export class BackupKeeper {
   readonly #tasks: readonly RepeatingTask[];
   readonly #workers: readonly Pick<BackupWorker, "stop">[];
   readonly #kept = new Map<string, Kept>();
-  /** Their ticks at the last look: a host whose tick has not moved is silent. */
-  readonly #ticks = new Map<NodeId, number>();
+  /** Their newest ticks, and since when these are known. */
+  readonly #ticks = new Map<NodeId, { readonly tick: number; readonly sinceMs: number }>();
 
   constructor(options: BackupKeeperOptions) {
     const { clock, backups, open } = options;
@@ -163,8 +165,10 @@ export class BackupKeeper {
       if (found === null) continue;
       const { status, isHeard } = found;
       const last = this.#ticks.get(host);
-      this.#ticks.set(host, status.tick);
-      if (isHeard || last === undefined || last !== status.tick)
+      const nowMs = this.#options.clock.monotonicMs();
+      const sinceMs = last?.tick === status.tick ? last.sinceMs : nowMs;
+      this.#ticks.set(host, { tick: status.tick, sinceMs });
+      if (isHeard || nowMs - sinceMs < SILENT_MS)
         alive.set(host, new Map(status.pools.map(({ pool, role }) => [pool, role])));
     }
     return alive;

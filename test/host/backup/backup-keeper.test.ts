@@ -14,7 +14,7 @@ import { POOL } from "../replica/cluster.ts";
 const [A, B] = [parseNodeId("host-a"), parseNodeId("host-b")];
 const EVERY_MS = 60_000;
 
-function keeperOf(role: string) {
+function keeperOf(role: string, everyMs = EVERY_MS) {
   const clock = new HandClock();
   const asked: BackupRequest[] = [];
   let told: readonly BackupReport[] = [];
@@ -23,7 +23,7 @@ function keeperOf(role: string) {
   const proofs: (() => void)[] = [];
   const keeper = new BackupKeeper({
     self: B,
-    backups: [{ to: "/mnt/backup", everyMs: EVERY_MS, keepMs: 1, pools: null, key: null }],
+    backups: [{ to: "/mnt/backup", everyMs, keepMs: 1, pools: null, key: null }],
     config: () => ({ pools: [{ id: POOL }], hosts: [{ id: A }, { id: B }] }) as unknown as Config,
     others: () => [A],
     reports: () => [{ pool: POOL, role, slot: 9 } as unknown as PoolReport],
@@ -49,6 +49,16 @@ test("a primary leaves the backup to a standby, and makes it when that one is go
   await clock.pass(2 * EVERY_MS);
   expect(asked.map(({ upTo, begins }) => [upTo, begins])).toEqual([[9, true], ...asked.slice(1).map(() => [9, false])]);
   expect(asked.length).toBeGreaterThan(0);
+  keeper.stop();
+});
+
+test("a primary leaves frequent backups to a standby whose status is the same at two looks", async () => {
+  const { keeper, clock, asked, other } = keeperOf("primary", 1000);
+  for (let looks = 0; looks < 30; looks += 1) {
+    other.isAlive = looks % 3 === 0;
+    await clock.pass(1000);
+  }
+  expect(asked).toEqual([]);
   keeper.stop();
 });
 
