@@ -3,12 +3,13 @@
  * the request's key, the read its consistency, and the answer the outcome of both.
  */
 import type { IncomingMessage } from "node:http";
+import { Readable } from "node:stream";
 import type { FastifyBaseLogger, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { withTimeout } from "../../shared/deadline.ts";
-import { HotspareError } from "../../shared/errors.ts";
+import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import type { Sha256 } from "../../shared/ids.ts";
-import { traceCall, type CallTrace } from "../../shared/runtime/application-place.ts";
+import { nearestPlace, traceCall, type CallTrace } from "../../shared/runtime/application-place.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import type { Files } from "./files.ts";
 import type { Consistency, PoolAccess, PoolEvent, Written } from "../commit/pool-access.ts";
@@ -131,7 +132,7 @@ export class AppPool implements Pool {
     const rest = scope.restOfBody;
     if (rest !== null && this.#watch !== null)
       await withTimeout(rest, undefined, { clock: this.#watch.clock, timeoutMs: REST_MS });
-    const key = scope.claimWrite(name);
+    const key = this.#claim(scope, name);
     let seen: number | null = null;
     try {
       const written = await this.#access.write({
@@ -150,6 +151,19 @@ export class AppPool implements Pool {
       // A refusal is an answer from the state before it, and a session must not fall behind that state. LSNs of a batch
       // that was never committed do not count.
       if (seen !== null) scope.observeLsn(Math.min(seen, this.#access.lsn));
+      throw error;
+    }
+  }
+
+  /** Fastify drops an error of a hook that runs after the answer, so nobody would learn that the write is missing. */
+  #claim(scope: RequestScope, name: string | null): IdempotencyKey | null {
+    try {
+      return scope.claimWrite(name);
+    } catch (error) {
+      if (scope.isAnswered && isHotspareError(error) && error.code === "HS_WRITE_MISUSE") {
+        const reason = `${scope.line} is answered: pass null in place of the request, at ${nearestPlace(error)}`;
+        this.#log.error({ reason }, "a write of the application was refused");
+      }
       throw error;
     }
   }
@@ -208,8 +222,12 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
       return run(...values);
     };
   const { uploads } = files;
-  const append = checked("uploads.append", async (...call: Parameters<Uploads["append"]>) => uploads.append(...call));
-  const store = checked("store", async (...call: Parameters<Files["store"]>) => files.store(...call));
+  const append = checked("uploads.append", async (...[id, source, ...rest]: Parameters<Uploads["append"]>) =>
+    uploads.append(id, streamOf(source), ...rest),
+  );
+  const store = checked("store", async (...[source, options]: Parameters<Files["store"]>) =>
+    files.store(streamOf(source), options),
+  );
   return {
     uploads: {
       begin: checked("uploads.begin", (...call: Parameters<Uploads["begin"]>) => uploads.begin(...call)),
@@ -225,6 +243,16 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
     list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
     read: checked("read", (...call: Parameters<Files["read"]>) => files.read(...call)),
   };
+}
+
+/** Bytes, a text and a stream that was read before would all be stored as an empty file. */
+function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const given: unknown = source;
+  if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
+  if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead) return source;
+  throw misuse(
+    "this stream was read before, as by the parser of its content type. Register a parser that leaves the body alone, or pass the bytes",
+  );
 }
 
 function textKey(text: string, name: string | null): IdempotencyKey {

@@ -72,6 +72,11 @@ export class RequestScope {
     return this.#identity.consistency;
   }
 
+  /** Also after the application has taken the connection, as for a WebSocket. */
+  get isAnswered(): boolean {
+    return this.#reply.sent;
+  }
+
   /** For people: `DELETE /orders`. */
   get line(): string {
     return lineOf(this.#request.raw);

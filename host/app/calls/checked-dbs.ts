@@ -23,7 +23,12 @@ export class CheckedDbs {
   }
 
   wrap(db: Db): Db {
-    return { prepare: (sql) => this.#statement(sql, db.prepare(sql)), exec: (sql) => db.exec(sql) };
+    const exec = (sql: string, ...values: readonly unknown[]): void => {
+      if (values.length > 0 && this.#missing.find(sql, []) !== null)
+        throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
+      db.exec(sql);
+    };
+    return { prepare: (sql) => this.#statement(sql, db.prepare(sql)), exec };
   }
 
   #statement(sql: string, statement: Statement): Statement {

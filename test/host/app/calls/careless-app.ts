@@ -191,6 +191,13 @@ export default (async (app, { pool }) => {
     const wrong = [async () => pool.on("leader" as never, () => undefined), () => pool.write(undefined as never, bad)];
     return await Promise.all(wrong.map((call) => call().catch(String)));
   });
+  app.post("/bytes", async () => (await pool.files.store(Buffer.from("hello") as never)).bytes);
+  app.post("/parsed", async (request) => await pool.files.store(request.raw));
+  app.post("/exec", async (request) => {
+    const sql = "update t set name = ? where id = 0";
+    return await pool.write(request, (db) => Reflect.apply(db.exec.bind(db), db, [sql, "x"]));
+  });
+  app.post("/audited", { onResponse: async (request) => void (await pool.write(request, bad)) }, async () => "ok");
   // Nobody waits any more, or ever did.
   app.post("/late", async (request, reply) => {
     await reply.send("ok");

@@ -114,6 +114,22 @@ it("a write waits for the end of a body that the application is reading", async 
   expect((await answered)[0].resume().statusCode).toBe(200);
 });
 
+it("bytes are stored as they are, and a stream that a parser has read is not stored as an empty file", async () => {
+  expect(await (await fetch(`${address}/bytes`, { method: "POST" })).text()).toBe("5");
+  const answer = await fetch(`${address}/parsed`, { method: "POST", body: "hello" });
+  expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining("was read before")]);
+});
+
+it("values for exec make a request fail", async () => {
+  expect(await post("/exec")).toBe("500");
+  await until(() => logged.some(({ err }) => err?.message.includes("db.exec takes no values")));
+});
+
+it("the log names a write that a hook makes with a request after its answer", async () => {
+  expect(await post("/audited")).toBe("200");
+  await until(() => JSON.stringify(logged).includes(`pass null in place of the request, at ${APP}`));
+});
+
 it("an unknown event and a missing first argument are named", async () => {
   expect(await (await fetch(`${address}/wrong-calls`, { method: "POST" })).json()).toEqual([
     expect.stringMatching(/pool.on knows .*primary.*, and no "leader"/),
