@@ -312,13 +312,16 @@ test("undo takes a wrong UPDATE back without the payments that came after it", a
   expect(found).toEqual(["3new", "4new", "5paid"]);
 });
 
-test("undo gives each order its own customer and line, whoever returns", async () => {
+test("undo gives each order its own customer and line, whoever returns, also if it is repeated after payments", async () => {
   const mails = fc.array(fc.constantFrom("ann", "bob", "cy", "di", "ed", "flo"), { maxLength: 12 });
-  const history = fc.record({ key: fc.constantFrom(...KEYS), before: mails, after: mails });
+  // Only its neighbours tell whether a row was changed or replaced, so one or two orders are too few.
+  const several = mails.filter(({ length }) => length === 0 || length > 2);
+  const history = fc.record({ key: fc.constantFrom(...KEYS), before: several, after: mails, cascades: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(history, async ({ key, before, after }) => {
+    fc.asyncProperty(history, async ({ key, before, after, cascades }) => {
       const shop = new Shop(`create table people (id ${key}, mail unique);
-        create table orders (id integer primary key, person references people on delete cascade, at); ${LINES["numbers of their own"]}`);
+        create table orders (id integer primary key, person references people on delete cascade, at, status default 'new');
+        ${LINES["numbers of their own"]}`);
       const made: string[] = [];
       const order = (mail: string): void => {
         const at = made.push(`${mail} ${made.length + 1}`);
@@ -328,14 +331,26 @@ test("undo gives each order its own customer and line, whoever returns", async (
       };
       for (const mail of before) order(mail);
       shop.remember();
-      shop.db.exec("delete from people");
+      shop.db.exec(`pragma foreign_keys = ${cascades}; delete from people`);
       for (const mail of after) order(mail);
+      const answers = cascades ? { renumber: "people,orders,lines" } : { renumber: "people", sameRows: "orders" };
       const all = `select mail || ' ' || product from people join orders on people.id = person join lines on o = orders.id order by at`;
       for (let runs = 0; runs < 2; runs += 1) {
-        await shop.undo({ renumber: "people,orders,lines", merge: "people" });
+        await shop.undo({ ...answers, merge: "people" });
         expect(shop.db.prepare(all).all().flatMap(Object.values)).toEqual(made);
+        shop.db.exec("update orders set status = 'paid'");
       }
     }),
     { seed: 1, numRuns: 100 },
   );
+});
+
+test("undo keeps a later value in the column of a wrong UPDATE, and asks nothing about its table", async () => {
+  const shop = new Shop("create table orders (id integer primary key, ref, status)");
+  shop.db.exec("insert into orders (ref, status) values ('a', 's1'), ('b', 's2'), ('c', 's3')");
+  shop.remember();
+  shop.db.exec("update orders set status = 'it''s off'; update orders set status = 'paid' where id = 2");
+  await shop.undo({ changed: "status" });
+  expect(shop.db.prepare("select status from orders").all().flatMap(Object.values)).toEqual(["s1", "paid", "s3"]);
+  expect(shop.printed).toContain("1 rows have another value than most");
 });

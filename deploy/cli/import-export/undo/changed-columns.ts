@@ -6,7 +6,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
 import { safeText } from "../../terminal/safe-text.ts";
-import { countChanged, shapeOf, type LostRows } from "./lost-rows.ts";
+import { count, countChanged, differs, sameKey, shapeOf, tablesOf, type LostRows, type Shape } from "./lost-rows.ts";
 
 export const ALL_COLUMNS = "all";
 
@@ -32,22 +32,48 @@ export function columnQuestion(db: DatabaseSync, lost: readonly LostRows[]): rea
   ];
 }
 
-/** @param names `column` or `table.column`. @throws {HotspareError} HS_USAGE if one of them is in no table */
+/** Returns the tables that have one of these columns. @throws {HotspareError} HS_USAGE if one of them is in no table */
+export function tablesWith(db: DatabaseSync, names: readonly string[]): readonly string[] {
+  const tables = names.flatMap((name) => {
+    const found = tablesOf(db, "past").filter((table) =>
+      shapeOf(db, table).columns.some((column) => isNamed(name, table, column)),
+    );
+    if (found.length > 0) return found;
+    throw new HotspareError("HS_USAGE", { reason: `--changed: no table has a column ${name}` });
+  });
+  return [...new Set(tables)];
+}
+
+const isNamed = (name: string, table: string, column: string): boolean =>
+  [column, `${table}.${column}`].some((own) => own.toLowerCase() === name.toLowerCase());
+
+/** @param names `column` or `table.column`; `null`: those that have changed. */
 export function onlyColumns(
   db: DatabaseSync,
-  { lost, tables }: { readonly lost: readonly LostRows[]; readonly tables: readonly string[] },
-  names: readonly string[],
+  lost: readonly LostRows[],
+  names: readonly string[] | null,
 ): readonly LostRows[] {
-  const isNamed = (table: string, column: string) => (name: string) =>
-    [column, `${table}.${column}`].some((own) => own.toLowerCase() === name.toLowerCase());
-  const isKnown = (name: string): boolean =>
-    tables.some((table) => shapeOf(db, table).columns.some((column) => isNamed(table, column)(name)));
-  const unknown = names.filter((name) => !isKnown(name));
-  if (unknown.length > 0)
-    throw new HotspareError("HS_USAGE", { reason: `--changed: no table has a column ${unknown.join(", ")}` });
   return lost.map((one) => {
     const shape = shapeOf(db, one.table);
-    const columns = shape.columns.filter((column) => names.some(isNamed(one.table, column)));
-    return { ...one, columns, changed: countChanged(db, shape, columns) };
+    const columns = shape.columns.filter((column) => names?.some((name) => isNamed(name, one.table, column)) ?? true);
+    const isWrong = ["true", ...columns.flatMap((column) => hasWrongValue(db, shape, column) ?? [])].join(" and ");
+    const changed = countChanged(db, shape, columns, isWrong);
+    const changedAgain = countChanged(db, shape, columns) - changed;
+    return { ...one, ...(names !== null && { columns }), changed, isWrong, ...(changedAgain > 0 && { changedAgain }) };
   });
+}
+
+/**
+ * Most wrong statements give all rows one value. Returns whether the row `m` still has it; `null`: the changed rows have none in
+ * common.
+ */
+function hasWrongValue(db: DatabaseSync, shape: Shape, column: string): string | null {
+  const [table, value] = [quoteName(shape.name), `m.${quoteName(column)}`];
+  const changed = `from past.${table} p join main.${table} m on ${sameKey(shape)} where ${differs({ columns: [column] })}`;
+  const most = db
+    .prepare(`select quote(${value}) as text, count(*) as rows ${changed} group by ${value} order by 2 desc limit 1`)
+    .get();
+  const rows = Number(most?.["rows"] ?? 0);
+  if (rows < 2 || 2 * rows <= count(db, `select count(*) ${changed}`)) return null;
+  return `(${value} is ${String(most?.["text"])} or ${value} is p.${quoteName(column)})`;
 }

@@ -16,6 +16,10 @@ export interface LostRows {
   readonly isDropped: boolean;
   /** Only changes of these columns count. Default: of all. */
   readonly columns?: readonly string[];
+  /** In SQL: whether the present row `m` still has the values of the mistake. Default: each one has. */
+  readonly isWrong?: string;
+  /** Rows that have not, and so stay as they are. */
+  readonly changedAgain?: number;
 }
 
 /** The present state, as far as the command can read it, and the way to change it. */
@@ -34,6 +38,8 @@ export interface Writing {
   /** Also gives changed rows their former values. */
   readonly withChanges: boolean;
   readonly skipsTriggers: boolean;
+  /** Rows whose parents are missing may get other ones. */
+  readonly movesOrphans: boolean;
 }
 
 /**
@@ -74,11 +80,11 @@ export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null)
 }
 
 /** Returns how many rows have another value in one of these columns. */
-export function countChanged(db: DatabaseSync, shape: Shape, columns: readonly string[]): number {
+export function countChanged(db: DatabaseSync, shape: Shape, columns: readonly string[], only = "true"): number {
   if (columns.length === 0) return 0;
   const name = quoteName(shape.name);
   const kept = `select count(*) from past.${name} p join main.${name} m on ${sameKey(shape)}`;
-  return count(db, `${kept} where (${differs({ columns })}) and not (${isMissing(shape)})`);
+  return count(db, `${kept} where (${differs({ columns })}) and ${only} and not (${isMissing(shape)})`);
 }
 
 /** Returns the name as the earlier state spells it. @throws {HotspareError} HS_USAGE if it has no such table */
@@ -95,7 +101,7 @@ export function pastTable(db: DatabaseSync, name: string): string {
  */
 export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withChanges: boolean): number {
   let back = 0;
-  for (const { table, isDropped, columns } of lost) {
+  for (const { table, isDropped, columns, isWrong = "true" } of lost) {
     const others = isDropped ? createAgain(db, table) : [];
     const shape = shapeOf(db, table);
     const names = (shape.isNumbered ? shape.columns : [...new Set([...shape.key, ...shape.columns])])
@@ -107,7 +113,7 @@ export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withCha
     const values = (columns ?? shape.columns).filter((column) => !shape.key.includes(column));
     if (!withChanges || values.length === 0) continue;
     const set = values.map((column) => `${quoteName(column)} = p.${quoteName(column)}`).join(", ");
-    const changed = `${sameKey(shape)} and (${differs({ columns: values })})`;
+    const changed = `${sameKey(shape)} and (${differs({ columns: values })}) and ${isWrong}`;
     back += changesOf(
       db,
       `update or ignore main.${quoteName(table)} as m set ${set} from past.${quoteName(table)} p where ${changed}`,

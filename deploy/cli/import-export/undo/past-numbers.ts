@@ -12,8 +12,8 @@ import { firstReused, hasTwin, identical, same, textOf } from "./reused-keys.ts"
 export interface Answers {
   /** Their rows seem to be replaced, and are. */
   readonly renumber: readonly string[];
-  /** Their rows are the old ones. One that outlived the row to which it refers follows that row to its new number. */
-  readonly sameRows: readonly string[];
+  /** Their rows may have outlived those to which they refer, and then follow them to their new keys in the present state. */
+  readonly orphans: readonly string[];
   /** A newer row with the unique value of a deleted one takes its place. */
   readonly merge: readonly string[];
 }
@@ -66,7 +66,7 @@ export class PastNumbers {
   /** @param isRacing the program goes on before the rows are written, so numbers above its highest one are not free either. */
   renumber(isRacing: boolean): void {
     const db = this.#db;
-    const { renumber, sameRows } = this.#answers;
+    const { renumber } = this.#answers;
     // Before any number changes, because a changed reference makes a row look new.
     const firsts = new Map(renumber.map((table) => [table, firstReused(db, table, reusableKey(db, table))]));
     for (const [table, one] of this.#tables) {
@@ -75,7 +75,7 @@ export class PastNumbers {
         const isNext = isRacing ? `${column} > ${highestIn(db, `main.${quoteName(table)}`, one.key)}` : "false";
         const isReused = `${column} >= ${first} and exists (select 1 from main.${quoteName(table)} m where ${same(one.key)} and not ${hasSameUnique(db, table)})`;
         const rows = first === undefined ? [] : [isNext, isReused];
-        this.#makeRoom(one, [...rows, ...this.#displaced(one, isNext)], isRacing ? [] : sameRows);
+        this.#makeRoom(one, [...rows, ...this.#displaced(one, isNext)]);
       }
       this.#merge(table, one);
     }
@@ -94,6 +94,7 @@ export class PastNumbers {
     shift(db, [[table, key]], {
       isOld: (name) => `${name} in (select old from temp.returned)`,
       newOf: (name) => `(select new from temp.returned r where r.old = ${name})`,
+      orphans: this.#answers.orphans,
     });
     db.exec(`insert or ignore into ${mergedTable(db, table)} select new from temp.returned; drop table temp.returned`);
   }
@@ -105,9 +106,9 @@ export class PastNumbers {
   }
 
   /** Gives rows numbers that no row has. */
-  #makeRoom(one: Numbered, conditions: readonly string[], orphans: readonly string[] = []): void {
+  #makeRoom(one: Numbered, conditions: readonly string[]): void {
     const offset = freeOffset(this.#db, one);
-    if (this.#move(one, conditions, offset, orphans)) this.added.set(one.table, offset);
+    if (this.#move(one, conditions, offset, this.#answers.orphans)) this.added.set(one.table, offset);
   }
 
   /** Returns whether any row meets one of the conditions. */
@@ -124,14 +125,13 @@ export class PastNumbers {
     if (keys === null || keys === "[]") return false;
     const isOld = (name: string): string => `${name} in (select value from json_each('${keys}'))`;
     const onChild = (child: string, from: string): void => {
-      this.#adopted.set(child, [...(this.#adopted.get(child) ?? []), isOld(`p.${quoteName(from)} - ${offset}`)]);
-      if (!orphans.includes(child)) return;
-      const [name, reference] = [quoteName(child), quoteName(from)];
-      const was = `select 1 from past.${name} p where ${sameKey(shapeOf(this.#db, child))} and ${same(from)}`;
-      const outlived = `${isOld(`m.${reference}`)} and exists (${was})`;
-      this.#db.exec(`update main.${name} as m set ${reference} = ${reference} + ${offset} where ${outlived}`);
+      if (!tablesOf(this.#db, "main").includes(child)) return;
+      // A row that has the new number as well was put back before, or has followed. It is the same one, whatever has changed since.
+      const isBack = `select 1 from main.${quoteName(child)} m where ${sameKey(shapeOf(this.#db, child))} and ${same(from)}`;
+      const follows = `${isOld(`p.${quoteName(from)} - ${offset}`)} and not exists (${isBack})`;
+      this.#adopted.set(child, [...(this.#adopted.get(child) ?? []), follows]);
     };
-    shift(this.#db, [[table, key]], { isOld, newOf: (name) => `${name} + ${offset}`, onChild });
+    shift(this.#db, [[table, key]], { isOld, newOf: (name) => `${name} + ${offset}`, onChild, orphans });
     return true;
   }
 }
@@ -171,6 +171,8 @@ const highestIn = (db: DatabaseSync, table: string, key: string): bigint =>
 interface Shift {
   readonly isOld: (name: string) => string;
   readonly newOf: (name: string) => string;
+  /** Tables in which the present rows change, too. */
+  readonly orphans: readonly string[];
   /** Is called before the references of a table change. */
   readonly onChild?: (table: string, column: string) => void;
 }
@@ -183,6 +185,12 @@ function shift(db: DatabaseSync, path: readonly (readonly [table: string, column
       const refers = parent === table && to === column;
       if (!refers || path.some(([name, own]) => name === child && own === from)) continue;
       by.onChild?.(child, from);
+      if (by.orphans.includes(child)) {
+        const [rows, reference] = [quoteName(child), quoteName(from)];
+        const was = `select 1 from past.${rows} p where ${sameKey(shapeOf(db, child))} and ${same(from)}`;
+        const outlived = `${by.isOld(`m.${reference}`)} and exists (${was})`;
+        db.exec(`update main.${rows} as m set ${reference} = ${by.newOf(`m.${reference}`)} where ${outlived}`);
+      }
       shift(db, [...path, [child, from]], by);
     }
   }

@@ -11,7 +11,7 @@ export function reuseQuestion(tables: readonly string[]): readonly string[] {
   if (tables.length === 0) return [];
   const [renumber, same] = answersFor(tables);
   return [
-    `rows of ${tables.join(", ")} look like newer ones. If these are newer rows, add ${renumber}: they stay, and the deleted ones come back with new numbers. If they are the old rows with other values, add ${same}`,
+    `rows of ${tables.join(", ")} look like newer ones. If these are newer rows, add ${renumber}: they stay, and the deleted ones come back with new numbers. If they are the old rows with other values, add ${same}, or name the columns of a wrong UPDATE after --changed`,
   ];
 }
 

@@ -6,7 +6,7 @@
  */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
-import { count, differs, referencesOf, reusableKey, sameKey, shapeOf, tablesOf } from "./lost-rows.ts";
+import { count, differs, referencesOf, reusableKey, sameKey, shapeOf, tablesOf, type Reference } from "./lost-rows.ts";
 import { hasSameUnique, mergedTable, returnedKeys, uniqueValuesOf } from "./returned-rows.ts";
 
 export interface ReusedKeys {
@@ -41,16 +41,26 @@ export function findReusedKeys(db: DatabaseSync, table: string): ReusedKeys | nu
   return { table, rows: Number(textOf(db, `select count(*) ${pairs}`)), example };
 }
 
-/** Returns tables whose rows for the replaced rows of `table` are still there, as if these had never been deleted. */
-export function findOrphans(db: DatabaseSync, table: string): readonly string[] {
-  const first = firstReused(db, table, reusableKey(db, table));
+/** Returns tables whose rows are still there as if they had never been deleted, although those to which they refer need other keys. */
+export function findOrphans(db: DatabaseSync, mayBeGone: (table: string) => boolean): readonly string[] {
   const present = tablesOf(db, "main");
+  const needsKey = ({ parent, from }: Reference): string => {
+    const key = reusableKey(db, parent);
+    const first = firstReused(db, parent, key);
+    const returned = returnedKeys(db, parent, first);
+    const replaced =
+      key &&
+      `select p.${quoteName(key)} from ${joined(parent, key)} where p.${quoteName(key)} >= ${first} and not ${alike(db, parent, key)}`;
+    const lists = [replaced, returned && `select old from (${returned})`].filter((list) => list !== null);
+    return ["false", ...lists.map((list) => `p.${quoteName(from)} in (${list})`)].join(" or ");
+  };
   return tablesOf(db, "past").filter((child) => {
-    const references = referencesOf(db, child).filter(({ parent }) => parent === table && child !== table);
-    if (first === null || references.length === 0 || !present.includes(child)) return false;
+    const references = referencesOf(db, child).filter(
+      ({ parent }) => parent !== child && present.includes(parent) && mayBeGone(parent),
+    );
+    if (references.length === 0 || !present.includes(child)) return false;
+    const rows = `select count(*) from past.${quoteName(child)} p where (${references.map(needsKey).join(" or ")})`;
     const shape = shapeOf(db, child);
-    const refers = references.map(({ from }) => `p.${quoteName(from)} >= ${first}`).join(" or ");
-    const rows = `select count(*) from past.${quoteName(child)} p where (${refers})`;
     const isThere = `exists (select 1 from main.${quoteName(child)} m where ${sameKey(shape)} and not (${differs(shape)}))`;
     return 2 * count(db, `${rows} and ${isThere}`) > count(db, rows);
   });

@@ -102,11 +102,10 @@ function* statements(db: DatabaseSync, lost: readonly LostRows[], withChanges: b
     db,
     lost.map(({ table }) => table),
   ).map((table) => shapeOf(db, table));
-  const columnsOf = ({ name }: Shape): LostRows["columns"] => lost.find(({ table }) => table === name)?.columns;
-  for (const shape of tables) yield* insertions(db, shape, withChanges && columnsOf(shape) === undefined);
+  const lostIn = ({ name }: Shape): Partial<LostRows> => lost.find(({ table }) => table === name) ?? {};
+  for (const shape of tables) yield* insertions(db, shape, withChanges && lostIn(shape).columns === undefined);
   yield* formerValues(db, lost, withChanges);
-  if (withChanges)
-    for (const shape of tables) yield* updates(db, { ...shape, columns: columnsOf(shape) ?? shape.columns });
+  if (withChanges) for (const shape of tables) yield* updates(db, shape, lostIn(shape));
 }
 
 function* insertions(db: DatabaseSync, shape: Shape, withChanges: boolean): Generator<Query> {
@@ -144,8 +143,12 @@ function guardOf(
 }
 
 /** A row that has changed again since it was compared keeps its values. */
-function* updates(db: DatabaseSync, shape: Shape): Generator<Query> {
-  const { name, key, columns } = shape;
+function* updates(
+  db: DatabaseSync,
+  shape: Shape,
+  { columns = shape.columns, isWrong = "true" }: Partial<LostRows>,
+): Generator<Query> {
+  const { name, key } = shape;
   const others = columns.filter((column) => !key.includes(column));
   if (others.length === 0) return;
   const set = others.map((column) => `${quoteName(column)} = ?`).join(", ");
@@ -157,7 +160,7 @@ function* updates(db: DatabaseSync, shape: Shape): Generator<Query> {
   ].map((value, index) => `${value} as v${index}`);
   const [now, past] = [`main.${quoteName(name)} m`, `past.${quoteName(name)} p`];
   const changed = db.prepare(
-    `select ${wanted.join(", ")} from ${now} join ${past} on ${sameKey(shape)} where ${differs(shape)}`,
+    `select ${wanted.join(", ")} from ${now} join ${past} on ${sameKey(shape)} where (${differs({ columns })}) and ${isWrong}`,
   );
   for (const row of changed.iterate()) yield [sql, ...Object.values(row)];
 }

@@ -9,7 +9,7 @@ import { nodesOnThisMachine, thisMachine } from "../../cluster/nodes-on-this-mac
 import { withClient } from "../../cluster/with-client.ts";
 import type { CommandContext } from "../../terminal/command.ts";
 import { findTriggerWrites, formerValues, withoutTriggers } from "./insert-triggers.ts";
-import { putRowsBack, type Look, type Present, type Writing } from "./lost-rows.ts";
+import { count, putRowsBack, type Look, type Present, type Writing } from "./lost-rows.ts";
 
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -44,15 +44,21 @@ export async function requirePrimaryHere(pool: PoolId, config: Config, context: 
 }
 
 /** Looks again inside the transaction, because the server has gone on meanwhile. Returns how many rows came back. */
-export function putBack(db: DatabaseSync, look: Look, { withChanges, skipsTriggers }: Writing): number {
+export function putBack(db: DatabaseSync, look: Look, { withChanges, skipsTriggers, movesOrphans }: Writing): number {
   try {
+    // SQLite only counts violations, and miscounts if some were there before.
+    if (movesOrphans) db.exec("pragma foreign_keys = off");
     // Tables may refer to one another in any order.
     db.exec("begin immediate; pragma defer_foreign_keys = on");
+    const violations = (): number =>
+      movesOrphans ? count(db, "select count(*) from main.pragma_foreign_key_check") : 0;
+    const before = violations();
     const lost = look({ isRacing: false });
     const skipped = skipsTriggers ? findTriggerWrites(db, lost).map(({ trigger }) => trigger) : [];
     const corrections = skipsTriggers ? [] : formerValues(db, lost, withChanges);
     const back = withoutTriggers(db, skipped, () => putRowsBack(db, lost, withChanges));
     for (const [sql, ...values] of corrections) db.prepare(sql).run(...values);
+    if (violations() > before) throw new Error("rows would refer to missing ones");
     db.exec("commit");
     return back;
   } catch (error) {

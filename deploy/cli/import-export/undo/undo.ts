@@ -17,10 +17,11 @@ import {
   type JsonOption,
 } from "../../terminal/command.ts";
 import { confirm, type YesOption } from "../../terminal/confirm.ts";
+import { formatTime } from "../../terminal/format-time.ts";
 import { plainTable } from "../../terminal/plain-table.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
-import { ALL_COLUMNS, columnQuestion, onlyColumns } from "./changed-columns.ts";
+import { ALL_COLUMNS, columnQuestion, onlyColumns, tablesWith } from "./changed-columns.ts";
 import { findTriggerWrites } from "./insert-triggers.ts";
 import {
   findLostRows,
@@ -53,6 +54,15 @@ export interface UndoChoices extends JsonOption, YesOption {
   readonly sameRows?: string;
   readonly triggers?: "run" | "skip";
   readonly dryRun?: true;
+}
+
+/** Both states, after rows have got the keys under which they are back already. */
+interface Compared {
+  readonly numbers: PastNumbers;
+  readonly lost: readonly LostRows[];
+  readonly reused: readonly ReusedKeys[];
+  /** Tables whose rows seem to have outlived those to which they refer. */
+  readonly orphans: readonly string[];
 }
 
 /** People repeat an option as often as they use a comma. */
@@ -101,6 +111,10 @@ async function run(config: Config, options: UndoOptions, context: CommandContext
     const target = { file: past, force: false, vaultPlace: vaultPlace(config, options.host) };
     const restored = await restoreState(config, { ...options, target }, context);
     if (!options.json) await printNearby(restored, config, options, context);
+    if (options.from !== undefined && restored.chosen !== null)
+      context.warn(
+        `the backup's last commit until then is of ${formatTime(restored.chosen.wallMs)}. Rows that came after it do not come back; without --from the vault answers`,
+      );
     const file = databaseIn(past, options.database, data);
     const present =
       data === null
@@ -142,7 +156,10 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     throw new HotspareError("HS_USAGE", {
       reason: `Hotspare or a trigger writes ${refused.join(", ")}, where old rows would do harm. hotspare sql --at shows them`,
     });
-  const [renumber, sameRows] = [pastTables(db, options.renumber), pastTables(db, options.sameRows)];
+  const named = typeof changed === "string" && changed !== ALL_COLUMNS ? readNames(changed) : null;
+  const [renumber, same] = [pastTables(db, options.renumber), pastTables(db, options.sameRows)];
+  // After a wrong UPDATE the rows of its table look like other ones.
+  const sameRows = [...same, ...tablesWith(db, named ?? []).filter((table) => !renumber.includes(table))];
   const merge = pastTables(db, options.merge);
   const withChanges = changed !== undefined;
   const findLost = (tables = wanted && [...wanted, ...renumber, ...merge]): readonly LostRows[] =>
@@ -150,21 +167,18 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
       (one) => !isLeftAlone(one.table) && (one.isDropped || one.deleted > 0 || one.changed > 0),
     );
   const chosen = (lost: readonly LostRows[]): readonly LostRows[] =>
-    typeof changed === "string" && changed !== ALL_COLUMNS
-      ? onlyColumns(db, { lost, tables: tablesOf(db, "past") }, readNames(changed))
-      : lost;
+    changed === undefined || changed === ALL_COLUMNS ? lost : onlyColumns(db, lost, named);
   const findReused = (lost: readonly LostRows[]): readonly ReusedKeys[] =>
     reusedIn(db, lost).filter(({ table }) => !sameRows.includes(table));
   const isOpen = (table: string): boolean => !renumber.includes(table) && !sameRows.includes(table);
-  const questionsAbout = (lost: readonly LostRows[], reused: readonly ReusedKeys[]): readonly string[] => {
+  const questionsAbout = ({ lost, reused, orphans }: Compared): readonly string[] => {
     const returning = withReused(lost, reused);
     const replaced = reused.map(({ table }) => table);
     const children = returning.filter(({ deleted }) => deleted > 0).map(({ table }) => table);
-    const orphans = mayHaveOrphans ? replaced.flatMap((table) => findOrphans(db, table)) : [];
     return [
       ...reuseQuestion(replaced.filter(isOpen)),
-      ...orphanQuestion([...new Set(orphans)].filter((table) => isOpen(table) && !replaced.includes(table))),
-      ...mergeQuestion(db, children, merge),
+      ...orphanQuestion(orphans.filter((table) => isOpen(table) && !replaced.includes(table))),
+      ...mergeQuestion(db, [...children, ...orphans], merge),
       ...triggerQuestion(triggers === undefined ? findTriggerWrites(db, returning) : [], canSkipTriggers),
       // Until replaced rows have other numbers, all their values look changed.
       ...(changed === true && reused.length === 0 ? columnQuestion(db, lost) : []),
@@ -177,32 +191,49 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     if (!json) for (const question of questions) context.print(`Before rows can come back: ${question}`);
   };
 
-  const numbers = new PastNumbers(db, { renumber, sameRows, merge });
+  const compare = (): Compared => {
+    const orphans = mayHaveOrphans ? findOrphans(db, (table) => !sameRows.includes(table)) : [];
+    const numbers = new PastNumbers(db, { renumber, merge, orphans: mayHaveOrphans ? same : [] });
+    numbers.followEarlier();
+    const lost = findLost();
+    return { numbers, orphans, lost, reused: findReused(lost) };
+  };
+
+  // The comparison changes the earlier state, and may move orphans in the present one.
   db.exec("begin; pragma defer_foreign_keys = on");
-  numbers.followEarlier();
-  db.exec("commit");
-  const all = findLost();
-  const reused = findReused(all);
-  let lost = chosen(all);
+  const first = compare();
+  const { reused } = first;
+  let [lost, { numbers }] = [chosen(first.lost), first];
+  const questions = questionsAbout(first);
+  db.exec("rollback");
   if (!json) context.print([textOf(lost), ...reused.map(reusedText)].join("\n"));
-  requireAnswers(questionsAbout(all, reused));
-  const isWanted = reused.length > 0 || lost.some((one) => one.isDropped || one.deleted > 0 || withChanges);
+  requireAnswers(questions);
+  const isWanted =
+    reused.length > 0 ||
+    first.orphans.length > 0 ||
+    lost.some((one) => one.isDropped || one.deleted > 0 || withChanges);
   const isDone =
     dryRun !== true && isWanted && (await confirm("Put them back?", yes || json ? { yes: true } : {}, context));
   const look: Look = ({ isRacing }) => {
-    const before = findLost();
-    requireAnswers(questionsAbout(before, findReused(before)));
+    const again = compare();
+    requireAnswers(questionsAbout(again));
+    ({ numbers } = again);
     numbers.renumber(isRacing);
-    lost = chosen(findLost());
-    if (changed === true) requireAnswers(columnQuestion(db, lost));
-    return lost;
+    const found = findLost();
+    if (changed === true) requireAnswers(columnQuestion(db, found));
+    return (lost = chosen(found));
   };
-  const back = isDone ? await write(look, { withChanges, skipsTriggers: triggers === "skip" }) : 0;
+  const back = isDone
+    ? await write(look, { withChanges, skipsTriggers: triggers === "skip", movesOrphans: same.length > 0 })
+    : 0;
   const isChosen = (table: string): boolean => lost.some((one) => one.table === table);
   const renumbered = [...numbers.added]
     .filter(([table]) => isDone && isChosen(table))
     .map(([table, offset]) => ({ table, added: Number(offset) }));
-  if (json) return context.print(JSON.stringify({ tables: lost, reused, renumbered, isDone, back }));
+  if (json)
+    return context.print(
+      JSON.stringify({ tables: lost.map((one) => ({ ...one, isWrong: undefined })), reused, renumbered, isDone, back }),
+    );
   const notes = renumbered.map(
     ({ table, added }) => `In ${table}, rows that needed a new number have their old one plus ${added}.`,
   );
@@ -212,7 +243,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
   const leftOut = findLost(children).filter(({ deleted }) => deleted > 0);
   if (isDone) context.print([...notes, resultText(lost, { back, withChanges })].join("\n"));
   else if (!isWanted && lost.length > 0)
-    context.print("No row is missing. --changed gives the changed ones their former values.");
+    context.print("No row is missing. If the changes are a mistake, --changed gives the rows their former values.");
   for (const { table, deleted } of leftOut)
     context.print(
       safeText(`${table} refers to these rows, and lacks ${deleted} of its own. Add it to --table to get them back.`),
@@ -248,10 +279,16 @@ function resultText(
 ): string {
   const sum = (of: "deleted" | "changed"): number => lost.reduce((total, one) => total + one[of], 0);
   const away = sum("deleted") + (withChanges ? sum("changed") : 0) - back;
+  const later = lost.reduce((total, one) => total + (one.changedAgain ?? 0), 0);
   const changed = withChanges ? 0 : sum("changed");
   return [
     `${back} rows are back.`,
     ...(away > 0 ? [`${away} are not: newer rows have their unique values, or the keys to which they refer.`] : []),
+    ...(later > 0
+      ? [
+          `${later} rows have another value than most, so the program has changed them again. They stay; --changed all takes them back, too.`,
+        ]
+      : []),
     ...(changed > 0
       ? [
           `${changed} rows have other values now, or a newer row has their key. They were left as they are; hotspare restore --at has them.`,
