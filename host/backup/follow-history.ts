@@ -192,7 +192,7 @@ class Following {
   }
 
   #open(file: string): Store {
-    return openStore({ file, pool: this.#options.pool });
+    return openStore({ file, pool: this.#options.pool, walCheckpointer: "unsynced" });
   }
 }
 

@@ -5,8 +5,9 @@
  *
  * The caller passes a file in an unused folder, and switches to it only after `restored`.
  */
-import { closeSync, existsSync, fsyncSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
+import { closeSync, existsSync, fdatasync, fsyncSync, openSync, rmSync, statfsSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
+import { promisify } from "node:util";
 import { listCheckpoints } from "../../shared/formats/checkpoint/list-checkpoints.ts";
 import type { CheckpointId } from "../../shared/formats/checkpoint/manifest-codec.ts";
 import type { Manifest } from "../../shared/formats/checkpoint/manifest.ts";
@@ -73,6 +74,7 @@ export type RestoreResult =
 const MAX_DATABASE_BYTES = 2 ** 48;
 /** Maximum number of listings, if checkpoints disappear because retention deletes them. */
 const MAX_LISTINGS = 8;
+const SYNC_BYTES = 16 * 1024 * 1024;
 
 /** @throws the signal's reason */
 export async function restoreCheckpoint(options: RestoreOptions): Promise<RestoreResult> {
@@ -194,19 +196,49 @@ async function fetchImage(
   const totalBytes = manifest.imageBytes;
   let bytes = 0;
   const fd = openSync(file, "wx");
+  const early = new EarlySync(fd);
   try {
     const write = (chunk: Buffer): void => {
       signal?.throwIfAborted();
       for (let at = 0; at < chunk.length;) at += writeSync(fd, chunk, at);
       bytes += chunk.length;
+      early.wrote(chunk.length);
       progress?.({ slot, bytes, totalBytes });
     };
     const read = await readImage({ vault, pool, facts: manifest, write, signal, zstd });
     signal?.throwIfAborted();
-    if (read.type === "intact") fsyncSync(fd);
+    if (read.type !== "intact") return read;
+    await early.end();
+    fsyncSync(fd);
     return read;
   } finally {
+    await early.end().catch(() => undefined);
     closeSync(fd);
+  }
+}
+
+/** Has the disk write the beginning of a file while its rest is inflated. Otherwise all of it would wait for the end. */
+class EarlySync {
+  readonly #fd: number;
+  #bytes = 0;
+  #running: Promise<void> | null = null;
+
+  constructor(fd: number) {
+    this.#fd = fd;
+  }
+
+  wrote(bytes: number): void {
+    this.#bytes += bytes;
+    if (this.#bytes < SYNC_BYTES || this.#running !== null) return;
+    this.#bytes = 0;
+    // A failed one stays, because the system reports a lost write only once.
+    this.#running = promisify(fdatasync)(this.#fd).then(() => void (this.#running = null));
+    this.#running.catch(() => undefined);
+  }
+
+  /** @throws what a sync has thrown */
+  async end(): Promise<void> {
+    await this.#running;
   }
 }
 

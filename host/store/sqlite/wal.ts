@@ -29,8 +29,11 @@ const PAUSE_CALLS = 64;
 /** Longer than any PASSIVE takes. A thread that has ended because of the disk does not answer. */
 const CLOSE_TIMEOUT_MS = 10_000;
 
-/** Moves the WAL: a separate thread or, in the simulation, the caller between two batches. */
-export type WalCheckpointer = "thread" | "caller";
+/**
+ * Moves the WAL: a separate thread, or the caller between two batches. `unsynced`: the caller, without waiting for the disk. That
+ * is only for a store that nobody opens after a power cut.
+ */
+export type WalCheckpointer = "thread" | "caller" | "unsynced";
 
 export class WalTruncator {
   readonly #file: string;
@@ -114,12 +117,14 @@ export class WalTruncator {
 
   /** Returns a separate connection that does not wait for locks. */
   #nonBlockingConnection(): DatabaseSync {
-    this.#database ??= new DatabaseSync(this.#file, { timeout: 0 });
+    if (this.#database !== null) return this.#database;
+    this.#database = new DatabaseSync(this.#file, { timeout: 0 });
+    if (this.#checkpointer === "unsynced") this.#database.exec("pragma synchronous = off");
     return this.#database;
   }
 
   #movePassively(): void {
-    if (this.#checkpointer === "caller") return this.#nonBlockingConnection().exec("pragma wal_checkpoint(passive)");
+    if (this.#checkpointer !== "thread") return this.#nonBlockingConnection().exec("pragma wal_checkpoint(passive)");
     if (this.#threadIsBusy) return;
     this.#thread ??= this.#startThread();
     this.#threadIsBusy = true;

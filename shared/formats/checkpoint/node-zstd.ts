@@ -20,7 +20,8 @@ async function* compress(source: Chunks): AsyncGenerator<Buffer> {
 
 async function* inflate(source: Chunks, maxBytes: number): AsyncGenerator<Buffer> {
   const inflater = createZstdDecompress({
-    chunkSize: OUTPUT_BYTES,
+    // Each block is a trip to the thread pool and back.
+    chunkSize: Math.min(8 * OUTPUT_BYTES, Math.max(OUTPUT_BYTES, maxBytes)),
     params: { [constants.ZSTD_d_windowLogMax]: MAX_WINDOW_LOG },
   });
   const fed = { bytes: 0 };
