@@ -4,9 +4,10 @@
  * each a commit of its own. They are copied to a bucket in the steps of an hour's minutes, and the bucket counts the bytes. The image
  * of the whole state, of which the size follows from that of the small pool, counts with its part of `keep` (30 days).
  *
- * Then `hotspare restore` writes the pool from a backup in a folder, in turns with a plain file of the same size.
+ * Then `hotspare restore` writes the pool from a backup in a folder, in turns with a plain file of the same size: from one that
+ * has only records, and from one with an image and the changes of that hour.
  */
-import { mkdirSync, statSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { plainTable } from "../../deploy/cli/terminal/plain-table.ts";
@@ -81,7 +82,9 @@ try {
   ] as const;
   const table = shown.map(([what, percent]) => [what, `${percent.toFixed(2)} %`]);
   process.stdout.write(`${plainTable([`of a pool of ${gigabytes} GB`, ""], table)}\n`);
-  await restore();
+  await untilBackedUp();
+  await restore("records alone", copy);
+  await restore("an image and the records of an hour", await copyAnew());
 } finally {
   await nodes.end();
 }
@@ -114,12 +117,28 @@ async function copiedBytes(from: number): Promise<number> {
   }
 }
 
-async function restore(): Promise<void> {
+async function untilBackedUp(): Promise<void> {
   await until(async () => (await nodes.output("status")).includes("complete until"), { everyMs: 500 });
+}
+
+/** Makes a backup that begins with the newest checkpoint, and returns its folder. */
+async function copyAnew(): Promise<string> {
+  const folder = join(nodes.folder, "anew");
+  mkdirSync(folder);
+  writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replace("./copy", "./anew"));
+  await nodes.signal("host-a", "SIGTERM");
+  nodes.start("host-a");
+  await nodes.served();
+  await untilBackedUp();
+  return folder;
+}
+
+async function restore(what: string, from: string): Promise<void> {
   const rates: { readonly restored: number; readonly disk: number }[] = [];
   for (let round = 0; round < restores; round += 1) {
+    rmSync(file);
     const beganMs = performance.now();
-    await nodes.command("restore", "--from", copy, "--force", "--to", file);
+    await nodes.command("restore", "--from", from, "--to", file);
     const size = statSync(file).size / MEBIBYTE;
     rates.push({ restored: size / ((performance.now() - beganMs) / 1000), disk: diskRate(nodes.folder, size) });
   }
@@ -127,7 +146,5 @@ async function restore(): Promise<void> {
     rates.map(pick).toSorted((a, b) => a - b)[restores >> 1] ?? 0;
   const [restored, disk] = [median((of) => of.restored), median((of) => of.disk)].map(Math.round);
   const times = median((of) => of.disk / of.restored).toFixed(2);
-  process.stdout.write(
-    `restored from the backup at ${restored} MiB/s; the disk takes ${disk}, ${times} times as fast\n`,
-  );
+  process.stdout.write(`restored from ${what} at ${restored} MiB/s; the disk takes ${disk}, ${times} times as fast\n`);
 }
