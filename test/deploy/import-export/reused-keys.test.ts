@@ -21,6 +21,8 @@ class Shop {
   readonly #folder = mkdtempSync(join(tmpdir(), "hotspare-reused-"));
   readonly db = new DatabaseSync(join(this.#folder, "now.db"));
   printed = "";
+  /** Which of the kept states `undo` gets. */
+  earlier = "then";
   #count = 0;
 
   constructor(schema: string) {
@@ -39,14 +41,14 @@ class Shop {
   }
 
   /** Keeps the present state as the earlier one. */
-  remember(): void {
-    this.db.prepare("vacuum into ?").run(join(this.#folder, "then.db"));
+  remember(name = "then"): void {
+    this.db.prepare("vacuum into ?").run(join(this.#folder, `${name}.db`));
   }
 
   /** @param meanwhile what the program does while the person reads. */
   async undo(choices: UndoChoices = {}, meanwhile = (): void => undefined): Promise<void> {
     const copy = join(this.#folder, `past-${readdirSync(this.#folder).length}.db`);
-    using then = new DatabaseSync(join(this.#folder, "then.db"));
+    using then = new DatabaseSync(join(this.#folder, `${this.earlier}.db`));
     then.prepare("vacuum into ?").run(copy);
     using db = new DatabaseSync(join(this.#folder, "now.db"));
     db.prepare("attach ? as past").run(copy);
@@ -353,4 +355,32 @@ test("undo keeps a later value in the column of a wrong UPDATE, and asks nothing
   await shop.undo({ changed: "status" });
   expect(shop.db.prepare("select status from orders").all().flatMap(Object.values)).toEqual(["s1", "paid", "s3"]);
   expect(shop.printed).toContain("1 rows have another value than most");
+});
+
+test("a second undo with a later time brings lines back whose new numbers look taken", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["numbers of their own"]}`);
+  for (const name of ["a", "b", "c", "d"]) shop.order(name, name);
+  shop.remember();
+  for (const name of ["e", "h"]) shop.order(name, name);
+  shop.remember("later");
+  shop.db.exec("delete from lines");
+  for (const name of ["f", "f2", "f3", "f4"]) shop.order(name, "f");
+  await shop.undo({ renumber: "lines" });
+  shop.order("g", "g");
+  shop.order("i", "h");
+  shop.earlier = "later";
+  await shop.undo({ renumber: "lines" });
+  expect(shop.orders.slice(0, 6)).toEqual(["a: a", "b: b", "c: c", "d: d", "e: e", "h: h"]);
+});
+
+test("a second undo with a later time moves the orphans that the first one did not know", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["numbers of their own"]}`);
+  for (const name of ["a", "b", "c"]) shop.order(name, name);
+  shop.remember();
+  shop.db.exec("insert into lines (o, product) values (1, 'a2')");
+  shop.remember("later");
+  shop.db.exec("pragma foreign_keys = off; delete from orders");
+  shop.order("d", "d");
+  for (shop.earlier of ["then", "later"]) await shop.undo({ renumber: "orders", sameRows: "lines" });
+  expect(shop.orders).toEqual(["a: a,a2", "b: b", "c: c", "d: d"]);
 });

@@ -108,16 +108,11 @@ export class PastNumbers {
   /** Gives rows numbers that no row has. */
   #makeRoom(one: Numbered, conditions: readonly string[]): void {
     const offset = freeOffset(this.#db, one);
-    if (this.#move(one, conditions, offset, this.#answers.orphans)) this.added.set(one.table, offset);
+    if (this.#move(one, conditions, offset)) this.added.set(one.table, offset);
   }
 
   /** Returns whether any row meets one of the conditions. */
-  #move(
-    { table, key, last }: Numbered,
-    conditions: readonly string[],
-    offset: bigint,
-    orphans: readonly string[] = [],
-  ): boolean {
+  #move({ table, key, last }: Numbered, conditions: readonly string[], offset: bigint): boolean {
     if (conditions.length === 0) return false;
     const column = `p.${quoteName(key)}`;
     const rows = `${column} <= ${last} and (${conditions.map((one) => `(${one})`).join(" or ")})`;
@@ -131,7 +126,12 @@ export class PastNumbers {
       const follows = `${isOld(`p.${quoteName(from)} - ${offset}`)} and not exists (${isBack})`;
       this.#adopted.set(child, [...(this.#adopted.get(child) ?? []), follows]);
     };
-    shift(this.#db, [[table, key]], { isOld, newOf: (name) => `${name} + ${offset}`, onChild, orphans });
+    shift(this.#db, [[table, key]], {
+      isOld,
+      newOf: (name) => `${name} + ${offset}`,
+      onChild,
+      orphans: this.#answers.orphans,
+    });
     return true;
   }
 }

@@ -97,16 +97,22 @@ function alike(db: DatabaseSync, table: string, key: string): string {
   const columns = valueColumns(db, table, key);
   const kept = ["0", ...columns.map((column) => `(${same(column)})`)].join(" + ");
   const own = ["0", ...marks(db, table, key)].join(" + ");
-  const belongs = referencesOf(db, table)
-    .filter(({ from }) => columns.includes(from))
-    .map(({ from }) => `m.${quoteName(from)} = p.${quoteName(from)} is not false`);
   const isChanged = [
     `2 * (${kept}) >= ${columns.length}`,
     `exists (${neighbours(table, key)})`,
     `${own} > 0`,
-    ...belongs,
+    belongs(db, table, key),
   ];
   return `(${[identical(db, table, key), hasSameUnique(db, table), isChanged.join(" and ")].map((one) => `(${one})`).join(" or ")})`;
+}
+
+/** Whether `m` refers to no other rows than `p`. */
+function belongs(db: DatabaseSync, table: string, key: string): string {
+  const columns = valueColumns(db, table, key);
+  const references = referencesOf(db, table).filter(({ from }) => columns.includes(from));
+  return ["true", ...references.map(({ from }) => `m.${quoteName(from)} = p.${quoteName(from)} is not false`)].join(
+    " and ",
+  );
 }
 
 /** For each value of `p`: 0 if a neighbour has it too, and otherwise 1 if `m` has it and -1 if not. */
@@ -134,7 +140,10 @@ export function hasTwin(db: DatabaseSync, table: string, key: string, offset: bi
   const number = quoteName(key);
   const present = `select 1 from main.${quoteName(table)} m where m.${number} = p.${number}`;
   const isMoved = `exists (${present} + ${offset}) and not exists (${present} and ${identical(db, table, key)})`;
-  const isKnown = [alike(db, table, key), ...marks(db, table, key).map((mark) => `${mark} > 0`)].join(" or ");
+  const isKnown = [
+    alike(db, table, key),
+    ...marks(db, table, key).map((mark) => `(${mark} > 0 and ${belongs(db, table, key)})`),
+  ].join(" or ");
   const known = `from past.${quoteName(table)} p where ${isMoved} and exists (${present} + ${offset} and (${isKnown}))`;
   return `${isMoved} and p.${number} <= ${textOf(db, `select max(p.${number}) ${known}`)}`;
 }

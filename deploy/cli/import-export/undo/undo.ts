@@ -211,6 +211,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
   const isWanted =
     reused.length > 0 ||
     first.orphans.length > 0 ||
+    (mayHaveOrphans && same.length > 0) ||
     lost.some((one) => one.isDropped || one.deleted > 0 || withChanges);
   const isDone =
     dryRun !== true && isWanted && (await confirm("Put them back?", yes || json ? { yes: true } : {}, context));
