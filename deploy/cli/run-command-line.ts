@@ -4,7 +4,7 @@
  */
 import { Command, CommanderError, type Option } from "commander";
 import { HotspareError, isDenied, isHotspareError, reasonOf } from "../../shared/errors.ts";
-import { placeInApplication } from "../../shared/runtime/application-place.ts";
+import { placeOfCrash } from "../../shared/runtime/application-place.ts";
 import { programVersion } from "../../shared/runtime/program-version.ts";
 import type { CommandContext, CommandEntry } from "./terminal/command.ts";
 import { safeText } from "./terminal/safe-text.ts";
@@ -80,7 +80,7 @@ function deniedFile(thrown: unknown): HotspareError | null {
 
 /** A host runs the code of an application, whose errors are no fault of Hotspare. */
 function named(thrown: unknown, args: readonly string[]): unknown {
-  const place = commandNameIn(args) === "host" && !isHotspareError(thrown) ? placeInApplication(thrown) : null;
+  const place = commandNameIn(args) === "host" ? placeOfCrash(thrown) : null;
   if (place === null) return thrown;
   const crashed = new HotspareError("HS_APP_CRASHED", { place, reason: reasonOf(thrown) }, { cause: thrown });
   if (thrown instanceof Error && thrown.stack !== undefined) crashed.stack = thrown.stack;

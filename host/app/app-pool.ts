@@ -236,7 +236,11 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
       append: (...call) => calls.track("pool.files.uploads.append", async () => await append(...call)),
     },
     store: (...call) => calls.track("pool.files.store", async () => await store(...call)),
-    put: checked("put", (...call: Parameters<Files["put"]>) => files.put(...call)),
+    put: checked("put", (...[db, commit, place, content]: Parameters<Files["put"]>) => {
+      const { sha256 }: { readonly sha256?: unknown } = Object(content) as object;
+      if (typeof sha256 !== "string") throw misuse("pool.files.put needs what pool.files.store has returned");
+      return files.put(db, commit, place, content);
+    }),
     delete: checked("delete", (...call: Parameters<Files["delete"]>) => files.delete(...call)),
     clear: checked("clear", (...call: Parameters<Files["clear"]>) => files.clear(...call)),
     find: checked("find", (...call: Parameters<Files["find"]>) => files.find(...call)),
@@ -249,6 +253,8 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
 function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const given: unknown = source;
   if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
+  if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
+    throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
   if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead) return source;
   throw misuse(
     "this stream was read before, as by the parser of its content type. Register a parser that leaves the body alone, or pass the bytes",

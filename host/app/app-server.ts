@@ -11,7 +11,7 @@ import Fastify, {
   type FastifyRequest,
 } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
-import { HotspareError } from "../../shared/errors.ts";
+import { HotspareError, reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { placeOfCall, traceCall } from "../../shared/runtime/application-place.ts";
 import { problemOf, PROBLEM_TYPE } from "../../shared/wire/problem.ts";
@@ -89,6 +89,7 @@ export class AppServer {
     try {
       await server.fastify.register(async (app) => await options.app.register(app, { pool, settings, clock }));
       for (const context of contexts) replaceDefaultParsers(context);
+      answerUnknownRoutes(server.fastify);
       await server.fastify.ready();
     } catch (error) {
       throw appFailure(options.app.name, error);
@@ -110,7 +111,6 @@ export class AppServer {
       return503OnClosing: false,
       forceCloseConnections: false,
     });
-    this.fastify.setNotFoundHandler(sendNotFound);
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
@@ -121,6 +121,15 @@ export class AppServer {
   /** Runs the application's `onClose` hooks. Call it when no request is being handled any more. Idempotent. */
   async close(): Promise<void> {
     await this.fastify.close();
+  }
+}
+
+/** Unless the application does. Fastify allows one such handler, and has no way to ask for it. */
+function answerUnknownRoutes(fastify: FastifyInstance): void {
+  try {
+    fastify.setNotFoundHandler(sendNotFound);
+  } catch (error) {
+    if (!reasonOf(error).includes("already set")) throw error;
   }
 }
 

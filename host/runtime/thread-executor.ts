@@ -10,7 +10,7 @@ import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Decisions } from "../../shared/formats/revisions/decisions.ts";
-import { placeInApplication } from "../../shared/runtime/application-place.ts";
+import { placeOfCrash } from "../../shared/runtime/application-place.ts";
 import { serializeError, deserializeError } from "../../shared/runtime/thread-error.ts";
 import { ThreadRequests, ThreadResponder } from "../../shared/runtime/thread-requests.ts";
 import { EXECUTOR_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
@@ -258,9 +258,9 @@ export class ThreadExecutor implements PoolExecutor {
   // --- End
 
   #onError(error: unknown): void {
-    if (isHotspareError(error)) this.#end ??= error;
     const reason = reasonOf(error);
-    const place = placeInApplication(error);
+    const place = placeOfCrash(error);
+    if (place === null && isHotspareError(error)) this.#end ??= error;
     this.#end ??=
       place === null
         ? new HotspareError("HS_INTERNAL", { what: `an executor thread failed: ${reason}` })

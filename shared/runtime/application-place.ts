@@ -24,6 +24,13 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
+/** The same for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */
+export function placeOfCrash(error: unknown): string | null {
+  const code = error instanceof Error && "code" in error ? String(error.code) : "";
+  if (code === "ERR_SQLITE_ERROR" || code === "HS_WRITE_MISUSE") return nearestPlace(error);
+  return code.startsWith("HS_") ? null : placeInApplication(error);
+}
+
 /** Which call of the application has failed with an error. */
 const callers = new WeakMap<object, CallTrace>();
 

@@ -96,7 +96,8 @@ export function checkPlace<Place extends FilePlace & { readonly type: string }>(
   return place;
 }
 
-function checkText(what: string, text: string, most: number): void {
+function checkText(what: string, text: unknown, most: number): void {
+  if (typeof text !== "string") throw new TypeError(`The ${what} of a file must be a text, and is ${typeof text}`);
   if (text !== "" && text.isWellFormed() && !text.includes("\0") && Buffer.byteLength(text) <= most) return;
   const accepted = `1 to ${most} bytes of well-formed text without NUL`;
   throw new HotspareError("HS_ID_INVALID", { what, found: JSON.stringify(text.slice(0, 100)), accepted });

@@ -198,6 +198,19 @@ export default (async (app, { pool }) => {
     return await pool.write(request, (db) => Reflect.apply(db.exec.bind(db), db, [sql, "x"]));
   });
   app.post("/audited", { onResponse: async (request) => void (await pool.write(request, bad)) }, async () => "ok");
+  app.setNotFoundHandler(async (_request, reply) => await reply.code(404).send("my own page"));
+  app.post("/wrong-files", async () => {
+    const content = await pool.files.store(Readable.from([Buffer.from("x")]));
+    const put = (place: object, stored: unknown) =>
+      pool.write(null, (db, commit) => pool.files.put(db, commit, place as never, stored as never));
+    const place = { folder: "f", path: "p", type: "text/plain" };
+    const wrong = [
+      pool.files.store(new Blob([]) as never),
+      put({ ...place, path: 7 }, content),
+      put(place, Buffer.from("x")),
+    ];
+    return await Promise.all(wrong.map((call) => call.catch(String)));
+  });
   // Nobody waits any more, or ever did.
   app.post("/late", async (request, reply) => {
     await reply.send("ok");
@@ -218,6 +231,10 @@ export default (async (app, { pool }) => {
   });
   app.post("/own-error", async () => {
     void Promise.reject(new Error("an error of its own"));
+    return "ok";
+  });
+  app.post("/async-inside", async (request) => {
+    await pool.write(request, (db) => void (async () => db.exec("insert into t (name) values ('taken')"))());
     return "ok";
   });
 }) satisfies App;

@@ -26,7 +26,7 @@ const errors: string[] = [];
 let host: ChildProcess;
 let address = "";
 
-beforeAll(async () => {
+async function start(): Promise<void> {
   const args = [MAIN, "host", "--standalone", "--app", APP, "--data", data, "--listen", "127.0.0.1:0"];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   host = child;
@@ -34,6 +34,10 @@ beforeAll(async () => {
   createInterface({ input: child.stderr }).on("line", (line) => errors.push(line));
   await until(() => logged.some((line) => line.address !== undefined));
   address = `http://${logged.find((line) => line.address !== undefined)?.address}`;
+}
+
+beforeAll(async () => {
+  await start();
   expect(await post("/first")).toBe("200");
 });
 beforeEach(() => void logged.splice(0));
@@ -118,6 +122,18 @@ it("bytes are stored as they are, and a stream that a parser has read is not sto
   expect(await (await fetch(`${address}/bytes`, { method: "POST" })).text()).toBe("5");
   const answer = await fetch(`${address}/parsed`, { method: "POST", body: "hello" });
   expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining("was read before")]);
+});
+
+it("an application may answer unknown routes itself", async () => {
+  expect(await (await fetch(`${address}/nowhere`)).text()).toBe("my own page");
+});
+
+it("wrong values for files are named", async () => {
+  expect(await (await fetch(`${address}/wrong-files`, { method: "POST" })).json()).toEqual([
+    expect.stringContaining("a file must be a stream"),
+    expect.stringContaining("file path of a file must be a text"),
+    expect.stringContaining("what pool.files.store has returned"),
+  ]);
 });
 
 it("values for exec make a request fail", async () => {
@@ -219,4 +235,12 @@ it("any other unhandled error ends the process, as in Node.js", async () => {
   if (host.exitCode === null) await once(host, "exit");
   expect(host.exitCode).toBe(70);
   expect(errors.join("\n")).toContain("(HS_APP_CRASHED)");
+});
+
+it("an error of SQL in an async function inside a write is blamed on its line", async () => {
+  await start();
+  errors.splice(0);
+  await post("/async-inside").catch(() => undefined);
+  await until(() => errors.some((line) => line.includes("(HS_APP_CRASHED)")));
+  expect(errors.join("\n")).toContain(placeOf("/async-inside", "db.exec"));
 });
