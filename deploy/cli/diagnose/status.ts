@@ -25,6 +25,7 @@ import { statusText } from "./status-text.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
+import { isServedElsewhere } from "../../../proxy/status/findings/reach-findings.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 
 interface StatusOptions extends CommandOptions {
@@ -126,7 +127,8 @@ const toldApart = ({ hosts, proxies }: Config, own: ReadonlySet<string>): Readon
   own.size === hosts.length + proxies.length ? new Set() : own;
 
 /** Sets the exit code. @throws {HotspareError} HS_UNREACHABLE, HS_POOL_UNSERVED. */
-function refuse({ proxies, hosts }: Config, { pools, source }: ClusterStatus): void {
+function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
+  const { pools, source } = status;
   if (source === "nobody") {
     const addresses = [...proxies.map(({ admin }) => admin), ...hosts.map(({ control }) => control)];
     const address = addresses.map(formatAddress).join(", ");
@@ -135,6 +137,12 @@ function refuse({ proxies, hosts }: Config, { pools, source }: ClusterStatus): v
   const unserved = pools.find((pool) => !isAsWanted(pool));
   if (!unserved) return;
   const { id, state, trouble = null } = unserved;
-  const reason = [`its state is ${state}`, trouble, onlyAtText(unserved)].filter((text) => text !== null).join(": ");
+  const view = { ...status, members: [] };
+  const elsewhere = isServedElsewhere(unserved, view)
+    ? "that holds only for this machine's proxy, which cannot reach the primary. Other proxies serve it"
+    : null;
+  const reason = [`its state is ${state}`, elsewhere ?? trouble, onlyAtText(unserved)]
+    .filter((text) => text !== null)
+    .join(": ");
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason });
 }

@@ -34,6 +34,8 @@ export function unconfiguredAdvice(
 
 /** Only in a folder can people move the files of a pool. */
 export const awayText = (pool: string, place: string): string =>
-  isFolder(place) ? `move the folder pools/${pool} out of the vault` : `run hotspare pool forget ${pool}`;
+  isFolder(place)
+    ? `move the folder pools/${pool} out of the vault`
+    : `run hotspare pool forget ${pool} as soon as hotspare status names that pool`;
 
 const restore = (pool: string): string => `hotspare restore --pool ${pool} --to ${pool}.db`;

@@ -261,7 +261,7 @@ describe("the doctor's first advice helps when", () => {
     namePool("stray");
     await until(async () => (await statusOf("old")) === 404, PATIENTLY);
     expect((await put("a", "{}")).status).toBe(201);
-    const [, , ...words] = awayText("stray", "s3://bucket/prefix").split(" ");
+    const words = awayText("stray", "s3://bucket/prefix").split(" ").slice(2, 5);
     const forget = () =>
       hotspare([...words, "--yes", "--config", nodes.configOf("host-a")], { clock: systemClock, env: process.env });
     expect((await forget()).err).toContain("Export it first");

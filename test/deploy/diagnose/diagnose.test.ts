@@ -926,7 +926,7 @@ test.each([
   expect(all.find(({ text }) => text.includes("it waits for host-b"))?.mend).toMatch(mend);
 });
 
-test("the doctor advises checkpoints in a full vault only after room was made, if they would not fit", () => {
+test("the doctor advises checkpoints in a full vault only after room was made for both", () => {
   const cure = (checkpointBytes: number): string | null | undefined => {
     const full = vaultIs({
       space: { freeBytes: 40 * 2 ** 20, freeInodes: 1e6 },
@@ -934,6 +934,6 @@ test("the doctor advises checkpoints in a full vault only after room was made, i
     });
     return found(full).find(({ subject }) => subject === "space")?.mend;
   };
-  expect(cure(47 * 2 ** 20)).toMatch(/only after you have made room for both, at least 94/);
-  expect(cure(2 ** 20)).not.toContain("only after");
+  expect(cure(47 * 2 ** 20)).toMatch(/first make room for twice the size of the state, at least 94.* Then run/);
+  expect(cure(2 ** 20)).toContain("first make room");
 });

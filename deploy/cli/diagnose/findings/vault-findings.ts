@@ -199,18 +199,16 @@ const MOUNTS: readonly {
 function space({ space: { freeBytes, freeInodes }, pools }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
   const inodes = Number.isFinite(freeInodes) ? `, ${freeInodes} inodes` : "";
   const text = `${formatBytes(freeBytes)}${inodes} free`;
-  // A checkpoint that does not fit only takes the last room.
-  const neededBytes = 2 * Math.max(0, ...pools.map(({ checkpointBytes = 0 }) => checkpointBytes));
-  const room =
-    neededBytes < freeBytes
-      ? ". They need room for twice the state"
-      : `, but only after you have made room for both, at least ${formatBytes(neededBytes)}`;
+  // The state may have grown since its last checkpoint, and one that does not fit only takes the last room.
+  const [largest] = pools.toSorted((a, b) => (b.checkpointBytes ?? 0) - (a.checkpointBytes ?? 0));
+  const least = largest?.checkpointBytes === undefined ? "" : `, at least ${formatBytes(2 * largest.checkpointBytes)}`;
+  const command = `hotspare checkpoint${pools.length > 1 ? " --pool <pool>" : ""}`;
   if (freeBytes < MIN_BYTES || freeInodes < MIN_INODES)
     return [
       passingError(
         "space",
         `${text}: hosts reject writes`,
-        `free some space; hosts then accept writes again by themselves. If the journal fills the vault, hosts delete its older part ${formatDuration(config.cleanDelayMs)} after two checkpoints: run hotspare checkpoint twice${room}`,
+        `free some space; hosts then accept writes again by themselves. To shorten the journal, first make room for twice the size of the state${least}. Then run ${command} twice: hosts delete the older part after ${formatDuration(config.cleanDelayMs)}`,
         { states: [trouble.full] },
       ),
     ];
