@@ -207,7 +207,8 @@ export class RequestScope {
 
   #misuse(name: string | null): string | null {
     if (SAFE_METHODS.has(this.#request.method)) return `a ${this.#request.method} request must not write`;
-    if (this.#reply.raw.writableEnded) return "the answer was already sent";
+    if (this.#reply.raw.writableEnded)
+      return "the answer was already sent. A later write takes null in place of the request";
     if (!this.#names.has(name)) return null;
     return name === null
       ? "a second write in one request needs a name"

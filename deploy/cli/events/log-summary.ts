@@ -123,7 +123,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [SLIP_FAILED]: (fields) => {
       const { call, method } = fields;
       // In a timer or listener nobody waits for the function around it.
-      if (method === undefined) return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
+      if (method === undefined || because(fields).includes("already sent"))
+        return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
       return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
     [SLIP_WAITED]: (fields) =>
