@@ -1,4 +1,4 @@
-/** Reads how much room the data folders of the hosts on this machine have, and whether the hosts may use them. */
+/** Reads how much room the data folders of the hosts and servers on this machine have, and whether the hosts may use them. */
 import { stat, statfs } from "node:fs/promises";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -10,7 +10,7 @@ const PATIENCE_MS = 2000;
 
 /** Leaves out folders that cannot be read: a host that has not started yet has none. Never throws. */
 export async function readDisks(
-  { hosts, secret }: Config,
+  { hosts, pools, secret }: Config,
   own: ReadonlySet<string>,
   { processes }: Pick<MachineFacts, "processes">,
   clock: Clock,
@@ -32,8 +32,16 @@ export async function readDisks(
       },
     ];
   };
+  // A standby touches the folder of a server only when it takes over.
+  const readServer = async (host: string, hostData: string, { id: pool, data }: Config["pools"][number]) => {
+    if (data === null) return [];
+    const isSameDisk = (await stat(data)).dev === (await stat(hostData)).dev;
+    const disks = await read(host, data);
+    return disks.map((disk) => ({ ...disk, pool, ...(isSameDisk && { freeBytes: Number.POSITIVE_INFINITY }) }));
+  };
   const found = hosts
     .filter(({ id }) => own.has(id))
-    .map(({ id, data }) => withTimeout(read(id, data), [], { clock, timeoutMs: PATIENCE_MS }).catch(() => []));
+    .flatMap(({ id, data }) => [read(id, data), ...pools.map((pool) => readServer(id, data, pool))])
+    .map((disks) => withTimeout(disks, [], { clock, timeoutMs: PATIENCE_MS }).catch(() => []));
   return (await Promise.all(found)).flat();
 }

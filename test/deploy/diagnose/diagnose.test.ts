@@ -937,3 +937,11 @@ test("the doctor advises checkpoints in a full vault only after room was made fo
   expect(cure(47 * 2 ** 20)).toMatch(/first make room for twice the size of the state, at least 94.* Then run/);
   expect(cure(2 ** 20)).toContain("first make room");
 });
+
+test("the doctor names the folder of a server that a standby could not use, although that follows well", () => {
+  const disk = { host: "host-b", folder: "/srv/data", freeBytes: 1e12, denied: "/srv/data belongs to root" };
+  expect(found(facts({ disks: [disk] }))).toEqual([]);
+  expect(found(facts({ disks: [{ ...disk, pool: "main" }] }))).toMatchObject([
+    { level: "error", text: expect.stringContaining("host-b cannot use the data folder of pool main") },
+  ]);
+});

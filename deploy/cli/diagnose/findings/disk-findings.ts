@@ -11,16 +11,21 @@ export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
   disks.filter(({ freeBytes }) => freeBytes < MIN_BYTES);
 
 export const diskFindings = ({ disks, hosts }: DoctorFacts): readonly FindingLine[] => [
-  ...disks.flatMap(({ host, denied }) => {
+  ...disks.flatMap(({ host, denied, pool }) => {
     // Access lists, of which this command knows nothing, may give a host that works well more rights.
-    if (denied === null || hosts.some((one) => one.host.id === host && isWell(one))) return [];
+    if (denied === null || hosts.some((one) => one.host.id === host && isWell(one, pool))) return [];
 
     const [reason = "", command = ""] = denied.split(CURE);
     const mend = `run ${command}; the host then goes on by itself`;
     return [
-      passingError("data folders", `${host} cannot use its data folder: ${reason}`, mend, {
-        states: [trouble.disk(host)],
-      }),
+      passingError(
+        "data folders",
+        `${host} cannot use ${pool === undefined ? "its data folder" : `the data folder of pool ${pool}`}: ${reason}`,
+        mend,
+        {
+          states: [trouble.disk(host)],
+        },
+      ),
     ];
   }),
   ...fullDisks(disks).map(({ host, folder, freeBytes }) =>
@@ -33,5 +38,7 @@ export const diskFindings = ({ disks, hosts }: DoctorFacts): readonly FindingLin
   ),
 ];
 
-const isWell = ({ report }: HostFacts): boolean =>
-  report !== null && report.pools.every(({ alarm, unfit }) => alarm === null && unfit === null);
+const isWell = ({ report }: HostFacts, server: string | undefined): boolean =>
+  report !== null &&
+  report.pools.every(({ alarm, unfit }) => alarm === null && unfit === null) &&
+  (server === undefined || report.pools.some(({ pool, program }) => pool === server && program?.state === "answers"));

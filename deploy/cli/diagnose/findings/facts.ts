@@ -59,6 +59,8 @@ export interface TlsFacts {
 
 /** The disk with the data folder of a host on this machine. */
 export interface DiskFacts {
+  /** The pool whose server has that folder. Absent: it is the host's own. */
+  readonly pool?: string;
   readonly host: string;
   readonly folder: string;
   readonly freeBytes: number;
