@@ -60,6 +60,9 @@ export function failureText(report: Reporting | null, where: "here" | "there"): 
   return `its program failed ${times} times ${where}, last at ${new Date(atMs).toISOString()}: ${reason}`;
 }
 
+/** How a host begins to say it. The program has answered, and has not ended, so its state does not show it. */
+export const HANGS = "the program hangs";
+
 export const KEEPS_NOTHING =
   "the program writes nothing to its data folder: what it keeps elsewhere is gone after a takeover. Let it use $DATA";
 
@@ -79,9 +82,13 @@ const secondsText = (ms: number): string => `${(ms / 1000).toFixed(ms < 10_000 ?
 /** `its last start on host-b took 39 s` */
 export const startText = ({ host, ms }: ProgramStart): string => `its last start on ${host} took ${secondsText(ms)}`;
 
-/** Returns a remark on a pool that `host` serves; none if it runs no program, or its host does not say. */
-export function programRemarks(program: ProgramReport | null, host: string | null): readonly string[] {
-  if (program === null) return [];
+/** Returns a remark on a pool that `host` serves; none if it runs no program, its host does not say, or `trouble` knows better. */
+export function programRemarks(
+  program: ProgramReport | null,
+  host: string | null,
+  trouble: string | null = null,
+): readonly string[] {
+  if (program === null || trouble?.includes(HANGS) === true) return [];
   return [...stateRemarks(program, host), ...(program.notice === undefined ? [] : [program.notice])];
 }
 
@@ -107,7 +114,7 @@ function stateRemarks(program: ProgramReport, host: string | null): readonly str
  * nothing is known to be wrong.
  */
 export function brokenProgram({ program, workerProblem }: Running): string | null {
-  if (program === undefined || program.state === "answers") return null;
+  if (program === undefined || (program.state === "answers" && workerProblem?.startsWith(HANGS) !== true)) return null;
   if (workerProblem !== undefined) return workerProblem;
   return program.state === "fails" ? programRemarks(program, null).join("; ") : null;
 }

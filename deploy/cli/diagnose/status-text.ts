@@ -128,7 +128,7 @@ const poolRemarks = ({
   ...(exported === null ? [] : [exportedText(exported)]),
   ...(alone === null ? [] : [soleHostText(alone)]),
   ...(trouble === null ? [] : [trouble]),
-  ...programRemarks(program, primary),
+  ...programRemarks(program, primary, trouble),
   ...jobRemarks(jobs),
 ];
 

@@ -4,6 +4,7 @@ import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { ProgramHealth } from "./program-health.ts";
 import { problemOfDatabase } from "./program-problem.ts";
 import type { ProgramProcess } from "./program-process.ts";
+import { HANGS } from "../../../shared/wire/program-report.ts";
 
 export interface DiagnoseOptions {
   readonly program: Pick<ProgramProcess, "pid" | "port">;
@@ -47,7 +48,7 @@ async function findSilence({ program, requests, health, clock }: DiagnoseOptions
     if (first === undefined || nowMs - sinceMs < SILENT_MS || signal.aborted) continue;
     if (!(await isSilent(program.port))) continue;
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 1000);
-    const problem = `the program hangs: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover\` lets it start on another host, which answers them`;
+    const problem = `${HANGS}: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover\` lets it start on another host, which answers them`;
     health.found(problem, 2 * (LOOK_MS + ANSWER_MS));
   }
 }

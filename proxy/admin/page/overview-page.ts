@@ -205,7 +205,7 @@ function poolTable(served: Served, actions: string | null): Html {
     const remarks = [
       ...(trouble === null ? [] : [troubleText(trouble)]),
       ...(alone === null ? [] : [soleHostText(alone)]),
-      ...programRemarks(program, primary),
+      ...programRemarks(program, primary, trouble),
       ...jobRemarks(jobs).map((text) =>
         actions === null ? text : html`<a href="${actions}jobs?pool=${id}">${text}</a>`,
       ),

@@ -4,6 +4,7 @@ import { lastingError, passingError, trouble, type FindingLine } from "./finding
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { hostsBack, isOffline } from "./silent-findings.ts";
+import { HANGS } from "../../../shared/wire/program-report.ts";
 import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
 
 const SUBJECT = "pools";
@@ -61,13 +62,24 @@ function refusingLine(pool: PoolStatus): FindingLine {
 }
 
 export function failing({ pools }: JudgedView): readonly Finding[] {
-  const correct = step("Correct that.", "The program then starts by itself.", "hotspare doctor");
   return pools
     .filter(({ state }) => state === "failing")
     .map(({ id, primary, trouble: why }) => {
-      const advice = `${PROGRAM_STARTS}. The log of ${primary} has its output`;
+      const move = `hotspare switchover --pool ${id}`;
+      const hangs = why?.includes(HANGS) === true;
+      const advice = `${hangs ? `run ${move}` : PROGRAM_STARTS}. The log of ${primary} has its output`;
+      const correct = hangs
+        ? step("Let another host start it.", "That one answers the requests that wait.", move)
+        : step("Correct that.", "The program then starts by itself.", "hotspare doctor");
       const line = lastingError(SUBJECT, `pool ${id} is not served: ${why}`, advice, { states: [trouble.program(id)] });
-      return { ...bad(`The program of ${id} does not run.`, `Its requests fail. ${why}`, correct), lines: [line] };
+      return {
+        ...bad(
+          `The program of ${id} ${hangs ? "hangs" : "does not run"}.`,
+          `Its requests ${hangs ? "wait" : "fail"}. ${why}`,
+          correct,
+        ),
+        lines: [line],
+      };
     });
 }
 

@@ -375,3 +375,13 @@ describe("where only some proxies reach a host, the page names them", () => {
     expect(found.join()).not.toMatch(/No host serves|not served/);
   });
 });
+
+test("a pool whose server hangs is not served, and the first step moves it", () => {
+  const workerProblem = "the program hangs: it runs, but has answered nobody for 10 s";
+  const serving = { role: "primary", serving: true, fence: fence(A, 1) } as const;
+  const world = followed()
+    .after(10)
+    .heard(A, report(A, { ...serving, program: { state: "answers" }, workerProblem }));
+  expect(statusOf(world).pools[0]?.state).toBe("failing");
+  expect(first(world)).toMatchObject({ tone: "bad", steps: [{ command: "hotspare switchover --pool main" }] });
+});
