@@ -934,7 +934,9 @@ test("the doctor advises checkpoints in a full vault only after room was made fo
     });
     return found(full).find(({ subject }) => subject === "space")?.mend;
   };
-  expect(cure(47 * 2 ** 20)).toMatch(/first make room for twice the size of the state, at least 94.* Then run/);
+  expect(cure(47 * 2 ** 20)).toMatch(
+    /first make room for twice the size of the state and 64.* MiB, at least 158.* Then run/,
+  );
   expect(cure(2 ** 20)).toContain("first make room");
 });
 

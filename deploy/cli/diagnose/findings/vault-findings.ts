@@ -201,14 +201,15 @@ function space({ space: { freeBytes, freeInodes }, pools }: Seen, { config }: Do
   const text = `${formatBytes(freeBytes)}${inodes} free`;
   // The state may have grown since its last checkpoint, and one that does not fit only takes the last room.
   const [largest] = pools.toSorted((a, b) => (b.checkpointBytes ?? 0) - (a.checkpointBytes ?? 0));
-  const least = largest?.checkpointBytes === undefined ? "" : `, at least ${formatBytes(2 * largest.checkpointBytes)}`;
+  const least =
+    largest?.checkpointBytes === undefined ? "" : `, at least ${formatBytes(2 * largest.checkpointBytes + MIN_BYTES)}`;
   const command = `hotspare checkpoint${pools.length > 1 ? " --pool <pool>" : ""}`;
   if (freeBytes < MIN_BYTES || freeInodes < MIN_INODES)
     return [
       passingError(
         "space",
         `${text}: hosts reject writes`,
-        `free some space; hosts then accept writes again by themselves. To shorten the journal, first make room for twice the size of the state${least}. Then run ${command} twice: hosts delete the older part after ${formatDuration(config.cleanDelayMs)}`,
+        `free some space; hosts then accept writes again by themselves. To shorten the journal, first make room for twice the size of the state and ${formatBytes(MIN_BYTES)}${least}. Then run ${command} twice: hosts delete the older part after ${formatDuration(config.cleanDelayMs)}`,
         { states: [trouble.full] },
       ),
     ];
