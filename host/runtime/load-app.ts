@@ -6,6 +6,7 @@ import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { promisify, types } from "node:util";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
@@ -69,8 +70,11 @@ function changedLately(name: string, folder: string, clock: Clock): boolean {
 
 /** @throws {HotspareError} HS_APP_INVALID if the module is not an application */
 export function checkApp(name: string, found: unknown): LoadedApp {
-  const { default: register, schema = [], newestLsn, worker } = (found ?? {}) as Partial<AppModule>;
-  if (typeof register !== "function") throw invalid(name, "it has no default export that is a function");
+  const { default: plugin, schema = [], newestLsn, worker } = (found ?? {}) as Partial<AppModule>;
+  if (typeof plugin !== "function") throw invalid(name, "it has no default export that is a function");
+  // Fastify's other form of a plugin, which calls `done`.
+  const register =
+    plugin.length > 2 && !types.isAsyncFunction(plugin) ? (promisify(plugin) as LoadedApp["register"]) : plugin;
   if (!Array.isArray(schema)) throw invalid(name, "its schema is not an array");
   if (newestLsn !== undefined && typeof newestLsn !== "string") throw invalid(name, "its newestLsn is not a string");
   const ids = new Set<string>();

@@ -171,3 +171,10 @@ exports.schema = ${text};\nexports.default = () => {};`,
     });
   });
 });
+
+it("loads a plugin that calls `done`, and passes its error on", async () => {
+  const path = file("done.mjs", "export default (app, options, done) => done(options.error);");
+  const { register } = await loadApp(path, folder);
+  await expect(register({} as never, {} as never)).resolves.toBeUndefined();
+  await expect(register({} as never, { error: new Error("no") } as never)).rejects.toThrow("no");
+});
