@@ -1,4 +1,5 @@
 /** Describes what changed and why, for the log, for metrics and for people who ask later. Pure. */
+import { isTooBusyToWrite } from "../../shared/wire/eligibility.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { poolDecisions, type Decisions } from "../../shared/formats/revisions/decisions.ts";
@@ -117,7 +118,9 @@ export function vaultEvents(before: HostHealth, after: HostHealth): ChangeEvent[
 
 /** A host that has just started has not written yet, which is no outage. */
 const isAway = ({ writesSinceMs, report }: HostHealth): boolean =>
-  report !== null && writesSinceMs === null && (report.body.probe.ok || isVaultAway(report.body.probe));
+  report !== null &&
+  writesSinceMs === null &&
+  ((report.body.probe.ok && !isTooBusyToWrite(report.body)) || isVaultAway(report.body.probe));
 
 export function quarantineEvents(before: HostHealth, { host, report }: HostHealth): ChangeEvent[] {
   const reason = report?.body.quarantined ?? null;

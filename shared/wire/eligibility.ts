@@ -70,12 +70,18 @@ export const hangingPools = (pools: readonly (Ticking & { readonly pool: string 
   });
 
 /** Returns why the host could not write to the vault a moment ago; `null`: it could. */
-export function vaultProblemOf({ probe }: HostReport, freshMs: number): string | null {
+export function vaultProblemOf(report: HostReport, freshMs: number): string | null {
+  const { probe } = report;
   if (probe.ok && probe.ageMs <= freshMs) return null;
+  if (isTooBusyToWrite(report)) return `its main thread has been busy for ${Math.round(report.mainTickAgeMs)} ms`;
   return probe.ok
     ? `it has not written to the vault for ${Math.round(probe.ageMs)} ms`
     : "it cannot write to the vault";
 }
+
+/** The main thread begins each probe of the vault. If it stands still, as in an endless loop, an old probe says nothing of the vault. */
+export const isTooBusyToWrite = ({ probe, mainTickAgeMs }: HostReport): boolean =>
+  probe.ok && 2 * mainTickAgeMs > probe.ageMs;
 
 /** Returns why requests would not arrive at the host; `null`: they would. Proxies judge that by their own probes. */
 export const unreachedProblemOf = ({ unreachedBy }: HostReport): string | null =>

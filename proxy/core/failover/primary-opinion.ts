@@ -8,6 +8,7 @@ import type { NodeId } from "../../../shared/ids.ts";
 import { hasVault, isHostQuarantined } from "./candidates.ts";
 import { dampingDelayMs } from "./flap-damping.ts";
 import type { HostHealth, Verdict } from "../health/host-health.ts";
+import { isTooBusyToWrite } from "../../../shared/wire/eligibility.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { isDownFor } from "./pool-hang.ts";
 import { poolReportOf, type PoolView } from "./pool-view.ts";
@@ -106,7 +107,9 @@ function judgeServing(owner: HostHealth, hosts: Hosts, nowMs: number, settings: 
   // Where the share hung for all hosts, the first one that can write again is no better than the others: they follow in a moment.
   const isBetter = ({ writesSinceMs }: HostHealth): boolean =>
     writesSinceMs !== null && nowMs - writesSinceMs >= settings.storageFreshMs;
-  if (stalledMs >= settings.storageMs && others.some(isBetter))
+  // Such a host is down in a moment, for the true reason.
+  const hangs = owner.report !== null && isTooBusyToWrite(owner.report.body) && settings.hangMs <= settings.storageMs;
+  if (stalledMs >= settings.storageMs && !hangs && others.some(isBetter))
     return { type: "sick", cause: "storage", troubleMs: nowMs - (stalledMs - settings.storageMs) };
   const hasBetterClock = others.some((health) => !isHostQuarantined(health));
   return isHostQuarantined(owner) && hasBetterClock

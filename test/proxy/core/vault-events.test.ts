@@ -44,3 +44,12 @@ test("a proxy reports no problem of the vault when a host starts for the first t
   const world = new World();
   expect(told(heard(heard(world, notYet), wrote))).toEqual([]);
 });
+
+test("a proxy does not blame the vault for a host whose main thread stands still", () => {
+  const world = heard(new World().atWork(), wrote);
+  const stale = (mainTickAgeMs: number): World =>
+    world.after(250).heard(B, report(B, { fence: fence(A, 1) }, { probe: { ...wrote, ageMs: 8000 }, mainTickAgeMs }));
+  world.effects = [];
+  expect(told(stale(7000))).toEqual([]);
+  expect(told(stale(5))).toEqual([false]);
+});

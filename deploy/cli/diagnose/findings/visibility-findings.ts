@@ -1,4 +1,5 @@
 /** Checks whether all hosts use the same vault, and how soon this machine sees the writes of each. Pure. */
+import { isTooBusyToWrite } from "../../../../shared/wire/eligibility.ts";
 import { CURE } from "../../../../shared/vault/access-problem.ts";
 import { respondingHosts, type DoctorFacts, type StatusFileFacts } from "./facts.ts";
 import {
@@ -31,8 +32,9 @@ type Responding = ReturnType<typeof respondingHosts>[number];
 
 const isAway =
   ({ config }: DoctorFacts) =>
-  ({ report: { probe, vaultId } }: Responding): boolean =>
-    (config.vault.id === null || vaultId === config.vault.id) && (!probe.ok || probe.ageMs > config.health.storageMs);
+  ({ report, report: { probe, vaultId } }: Responding): boolean =>
+    (config.vault.id === null || vaultId === config.vault.id) &&
+    (!probe.ok || (probe.ageMs > config.health.storageMs && !isTooBusyToWrite(report)));
 
 /** One finding for all hosts that cannot write: they share the vault. */
 function withoutVault(away: readonly Responding[], isEach: boolean, facts: DoctorFacts): readonly FindingLine[] {
