@@ -384,3 +384,9 @@ test("a second undo with a later time moves the orphans that the first one did n
   for (shop.earlier of ["then", "later"]) await shop.undo({ renumber: "orders", sameRows: "lines" });
   expect(shop.orders).toEqual(["a: a,a2", "b: b", "c: c", "d: d"]);
 });
+
+test("undo asks about reused numbers also if --changed names a column of a table that has lost rows", async () => {
+  const shop = afterMistake(LINES["their order and product"]);
+  await expect(shop.undo({ changed: "customer" })).rejects.toThrow("--renumber orders");
+  expect(shop.orders).toEqual(ALL.slice(3));
+});

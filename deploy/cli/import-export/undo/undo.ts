@@ -158,8 +158,9 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     });
   const named = typeof changed === "string" && changed !== ALL_COLUMNS ? readNames(changed) : null;
   const [renumber, same] = [pastTables(db, options.renumber), pastTables(db, options.sameRows)];
-  // After a wrong UPDATE the rows of its table look like other ones.
-  const sameRows = [...same, ...tablesWith(db, named ?? []).filter((table) => !renumber.includes(table))];
+  // After a wrong UPDATE the rows of its table look like newer ones. If the table has lost rows, too, they may really be.
+  const updated = findLostRows(db, tablesWith(db, named ?? [])).filter(({ deleted }) => deleted === 0);
+  const sameRows = [...same, ...updated.map(({ table }) => table).filter((table) => !renumber.includes(table))];
   const merge = pastTables(db, options.merge);
   const withChanges = changed !== undefined;
   const findLost = (tables = wanted && [...wanted, ...renumber, ...merge]): readonly LostRows[] =>
@@ -199,8 +200,10 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     return { numbers, orphans, lost, reused: findReused(lost) };
   };
 
-  // The comparison changes the earlier state, and may move orphans in the present one.
-  db.exec("begin; pragma defer_foreign_keys = on");
+  // The comparison changes the earlier state, and may move orphans in the present one. SQLite refuses a write at once if the
+  // server has committed since the transaction began to read, so that case takes the lock first.
+  const movesOrphans = mayHaveOrphans && same.length > 0;
+  db.exec(`begin ${movesOrphans ? "immediate" : ""}; pragma defer_foreign_keys = on`);
   const first = compare();
   const { reused } = first;
   let [lost, { numbers }] = [chosen(first.lost), first];
@@ -211,7 +214,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
   const isWanted =
     reused.length > 0 ||
     first.orphans.length > 0 ||
-    (mayHaveOrphans && same.length > 0) ||
+    movesOrphans ||
     lost.some((one) => one.isDropped || one.deleted > 0 || withChanges);
   const isDone =
     dryRun !== true && isWanted && (await confirm("Put them back?", yes || json ? { yes: true } : {}, context));
@@ -224,9 +227,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     if (changed === true) requireAnswers(columnQuestion(db, found));
     return (lost = chosen(found));
   };
-  const back = isDone
-    ? await write(look, { withChanges, skipsTriggers: triggers === "skip", movesOrphans: same.length > 0 })
-    : 0;
+  const back = isDone ? await write(look, { withChanges, skipsTriggers: triggers === "skip", movesOrphans }) : 0;
   const isChosen = (table: string): boolean => lost.some((one) => one.table === table);
   const renumbered = [...numbers.added]
     .filter(([table]) => isDone && isChosen(table))
@@ -287,7 +288,7 @@ function resultText(
     ...(away > 0 ? [`${away} are not: newer rows have their unique values, or the keys to which they refer.`] : []),
     ...(later > 0
       ? [
-          `${later} rows have another value than most, so the program has changed them again. They stay; --changed all takes them back, too.`,
+          `${later} rows have another value than most, so the program may have changed them again. They stay; --changed all takes them back, too.`,
         ]
       : []),
     ...(changed > 0
