@@ -310,7 +310,7 @@ export class ProgramRunner implements PrimaryTask {
       const scan = (): Promise<void> => look().catch((error: unknown) => (broken.reject(error), Promise.reject(error)));
       if (startMs === null) await this.#ready(program, health);
       const requests = new Set<Promise<unknown>>();
-      void diagnoseProgram({ program, folder, requests, health, clock }, over.signal);
+      void diagnoseProgram({ pool: access.id, program, folder, requests, health, clock }, over.signal);
       await scan();
       // The host may have lost the pool meanwhile, and would count as one that runs the program.
       signal.throwIfAborted();

@@ -7,6 +7,7 @@ import type { ProgramProcess } from "./program-process.ts";
 import { HANGS } from "../../../shared/wire/program-report.ts";
 
 export interface DiagnoseOptions {
+  readonly pool: string;
   readonly program: Pick<ProgramProcess, "pid" | "port">;
   readonly folder: { readonly path: string; readonly hasDatabase: boolean };
   /** Requests that the program has not answered, the oldest first. */
@@ -38,7 +39,10 @@ async function findDatabases({ program, folder, health, clock }: DiagnoseOptions
 }
 
 /** A program may work on one request for minutes, and still answer others. One that hangs does not even answer the host. */
-async function findSilence({ program, requests, health, clock }: DiagnoseOptions, signal: AbortSignal): Promise<void> {
+async function findSilence(
+  { pool, program, requests, health, clock }: DiagnoseOptions,
+  signal: AbortSignal,
+): Promise<void> {
   let [oldest, sinceMs] = [undefined as unknown, 0];
   while (!signal.aborted) {
     await sleep(clock, LOOK_MS, signal).catch(() => undefined);
@@ -48,7 +52,7 @@ async function findSilence({ program, requests, health, clock }: DiagnoseOptions
     if (first === undefined || nowMs - sinceMs < SILENT_MS || signal.aborted) continue;
     if (!(await isSilent(program.port))) continue;
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 1000);
-    const problem = `${HANGS}: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover\` lets it start on another host, which answers them`;
+    const problem = `${HANGS}: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover --pool ${pool}\` lets it start on another host, which answers them`;
     health.found(problem, 2 * (LOOK_MS + ANSWER_MS));
   }
 }

@@ -26,13 +26,16 @@ test("a program that hangs is named with the cure, and one that works on a long 
   const program = { pid: server.pid ?? 0, port: Number(String(port)) };
   const folder = { path: tmpdir(), hasDatabase: true };
   const health = { found: (problem: string) => void found.push(problem) };
-  const ended = diagnoseProgram({ program, folder, requests: new Set(["long"]), health, clock }, over.signal);
+  const ended = diagnoseProgram(
+    { pool: "notes", program, folder, requests: new Set(["long"]), health, clock },
+    over.signal,
+  );
   const beganMs = clock.monotonicMs();
   await until(() => clock.monotonicMs() - beganMs > 30_000);
   expect(found).toEqual([]);
   server.kill("SIGSTOP");
   await until(() => found.length > 0);
-  expect(found[0]).toMatch(/^the program hangs: .* `hotspare switchover` lets it start on another host/);
+  expect(found[0]).toMatch(/^the program hangs: .* `hotspare switchover --pool notes` lets it start on another host/);
   over.abort();
   await ended;
 });
