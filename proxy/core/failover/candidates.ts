@@ -5,7 +5,7 @@
  * it. A host that has just recovered must wait, so that an unstable host does not get the pool each time. Among
  * caught-up hosts the pool goes where it [belongs](../../../shared/wire/home-order.ts), then to the one that has applied
  * most, because it is fastest. A host that distrusts its own clock comes late but stays a candidate, because no safety rule
- * reads a clock. Last comes a host on which the pool's program failed again and again.
+ * reads a clock. Last come hosts whose disk is nearly full, and those on which the pool's program failed again and again.
  */
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { isQuarantined as saysQuarantined, ineligibilityOf, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
@@ -80,6 +80,7 @@ function isEligible(
 function compare(a: HostHealth, b: HostHealth, rules: CandidateRules, { maxLagMs }: FailoverSettings): number {
   return (
     Number(hasProgramFailed(a, rules.pool)) - Number(hasProgramFailed(b, rules.pool)) ||
+    shortage(a, rules.pool) - shortage(b, rules.pool) ||
     Number(isHostQuarantined(a)) - Number(isHostQuarantined(b)) ||
     suspicion(a) - suspicion(b) ||
     crashes(a, rules.pool) - crashes(b, rules.pool) ||
@@ -100,6 +101,9 @@ const homeOf = (health: HostHealth, { pool, load }: CandidateRules): Home => ({
   entry: entryOf(health, pool),
   load: load(health.host),
 });
+
+/** A host whose disk is nearly full would hand the pool on. */
+const shortage = (health: HostHealth, pool: PoolId): number => (entryOf(health, pool)?.shortage === undefined ? 0 : 1);
 
 const suspicion = ({ verdict }: HostHealth): number => (verdict.type === "up" ? 0 : 1);
 

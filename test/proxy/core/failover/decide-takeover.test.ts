@@ -298,6 +298,16 @@ describe("a proxy that was suspended together with all other machines", () => {
   });
 });
 
+describe("a host whose disk is nearly full", () => {
+  const short = { fence: fence(A, 1), slot: 99, shortage: "the disk of /data has less than 32 MiB left" };
+
+  it("gets the order only if no other host has room", () => {
+    const [one, both] = [new World().atWork().after(1), new World().atWork().after(1)];
+    expect(one.heard(B, report(B, short)).dead(A).take()).toEqual(["host-c deposes 1"]);
+    expect(both.heard(B, report(B, short)).heard(C, report(C, short)).dead(A).take()).toEqual(["host-b deposes 1"]);
+  });
+});
+
 describe("a host that distrusts its own clock", () => {
   const off = { quarantined: "its clock is 10000 ms (± 2 ms) ahead of the median" };
   const following = (host: typeof B, more = {}): ReturnType<typeof report> =>
