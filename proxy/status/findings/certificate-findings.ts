@@ -10,6 +10,11 @@ const REPLACE = step(
   "hotspare doctor",
 );
 
+const ADD_CA = "add the new CA to the ca files of all other machines, unless they have it. This warning ends by itself";
+
+/** The certificate itself is good. */
+const isOfOtherCa = ({ reason }: Concern): boolean => reason.includes("another CA has signed the new certificate");
+
 /** Returns the reasons why nodes or clients do not reach others now, apart from what will be one. */
 export function certificateFindings(
   { hosts, proxies, pools }: JudgedView,
@@ -62,7 +67,8 @@ function finding(concerns: readonly Concern[], headline: string, around: Around)
   const texts = [...Map.groupBy(concerns, ({ reason }) => reason)].map(
     ([reason, same]) => `${reason} (${same.map(({ id }) => id).join(", ")})`,
   );
-  return [{ ...warn(headline, `${texts.join("; ")}.`, REPLACE), lines: linesOf(concerns, around) }];
+  const cure = concerns.every(isOfOtherCa) ? step(sentence(ADD_CA), "", "hotspare doctor") : REPLACE;
+  return [{ ...warn(headline, `${texts.join("; ")}.`, cure), lines: linesOf(concerns, around) }];
 }
 
 function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Around): readonly FindingLine[] {
@@ -74,7 +80,7 @@ function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Aroun
     const names = [...new Set(same.map(({ id }) => id))].join(", ");
     const keys = [...new Set(same.map(({ reason }) => keysIn(reason)))].join(", ");
     const replace = `replace the files of ${keys} on the machine of ${names}: nodes apply them within seconds`;
-    const mend = certificateCure(first.reason) ?? replace;
+    const mend = certificateCure(first.reason) ?? (isOfOtherCa(first) ? ADD_CA : replace);
     const text = `${names}: ${first.reason}`;
     const links = { states: same.map(({ id }) => trouble.certificate(machineOf(id))) };
     return [first.isRejected ? lastingError("certificates", text, mend, links) : warning("certificates", text, mend)];
