@@ -181,5 +181,7 @@ function summary({ pool, role, serving, fence, slot, lsn, lagMs, unfit, alarm, t
     ...(workerProblem !== undefined && { workerProblem }),
     ...(work !== undefined && { work }),
     ...(untried !== undefined && { untried }),
+    ...(thread.schemaProblem !== undefined && { schemaProblem: thread.schemaProblem }),
+    ...(thread.shortage !== undefined && { shortage: thread.shortage }),
   };
 }

@@ -183,7 +183,10 @@ export class Handover {
     const fit = ranked.filter(({ unfit }) => unfit === null);
     if (to !== null) {
       const named = ranked.find(({ host }) => host === to) ?? refuse(`there is no host ${to}`);
-      return named.unfit === null ? [named] : refuse(`${to}: ${named.unfit}`);
+      if (named.unfit !== null) return refuse(`${to}: ${named.unfit}`);
+      const shortage = named.report && entryOf(named.report.pools, pool.id)?.shortage;
+      // Unless this host lacks room, too, that one would give the pool back at once.
+      return shortage && pool.shortage === null ? refuse(`${to}: ${shortage}. Make room there`) : [named];
     }
     const reasons = ranked.map(({ host, unfit }) => `${host}: ${unfit}`).join("; ");
     return fit.length > 0 ? fit : refuse(`${NONE_ELIGIBLE}: ${reasons || "there is no other host"}`);

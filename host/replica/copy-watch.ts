@@ -8,6 +8,7 @@ import { dirname } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import { accessProblem } from "../../shared/vault/access-problem.ts";
+import { UNUSABLE_FOLDER } from "../../shared/wire/program-report.ts";
 
 export interface CopyFault {
   readonly error: HotspareError;
@@ -23,6 +24,7 @@ const TRIAL_MS = 4000;
 const FORBIDDEN: ReadonlySet<unknown> = new Set(["EROFS", "EACCES", "EPERM"]);
 const READ_ONLY: ReadonlySet<unknown> = new Set(["EROFS"]);
 const FULL = "ENOSPC";
+const READ_ONLY_CURE = "Mount its disk for writing. Under systemd, the unit of the host needs ReadWritePaths for";
 /** With less, the next records of the journal may not fit. */
 const MIN_BYTES = 1024 * 1024;
 /**
@@ -42,6 +44,7 @@ export class CopyWatch {
   };
   #fault: CopyFault | null = null;
   #shortage: string | null = null;
+  #obstacle: string | null = null;
   /** A write has failed while room was short. The disk then counts as full until its reserve is free again. */
   #isTight = false;
   /** Returns another folder in which the pool needs room; `null`: there is none. */
@@ -61,6 +64,11 @@ export class CopyWatch {
   /** Why another host should serve before the disk is full; `null`: there is room. */
   get shortage(): string | null {
     return this.#shortage;
+  }
+
+  /** Why this host could not put the pool's data into the other folder; `null`: it could. */
+  get obstacle(): string | null {
+    return this.#obstacle;
   }
 
   /** Looks, unless it has just done so. Returns whether something else is wrong than before. */
@@ -90,6 +98,7 @@ export class CopyWatch {
     this.#isTight &&= shortage !== null;
     this.#fault = this.#faultOf(path);
     this.#shortage = shortage ?? shortageIn(this.beside());
+    this.#obstacle = obstacleIn(this.beside());
     return this.#fault;
   }
 
@@ -114,10 +123,21 @@ export class CopyWatch {
 const unwritable = (folder: string, code: string): string =>
   `this host cannot write to ${folder} any more (${code}). ${accessProblem(folder) ?? "Make the folder writable again"}`;
 
+/** Returns the folder, or the one in which it would be made. */
+const nearest = (folder: string): string =>
+  existsSync(folder) || dirname(folder) === folder ? folder : nearest(dirname(folder));
+
+/** A standby does not touch the folder of a server, so it would learn this only at a takeover. */
+function obstacleIn(folder: string | null): string | null {
+  const code = folder === null ? null : writeProblemOf(nearest(folder));
+  if (folder === null || code === null) return null;
+  const why = code === "EROFS" ? `${READ_ONLY_CURE} ${folder}` : (accessProblem(folder) ?? "Make the folder writable");
+  return `${UNUSABLE_FOLDER} ${folder} (${code}). ${why}`;
+}
+
 /** A new process needs a folder in which it can begin. */
 function lost(path: string, what: string): CopyFault {
-  let folder = dirname(path);
-  while (!existsSync(folder) && dirname(folder) !== folder) folder = dirname(folder);
+  const folder = nearest(dirname(path));
   const problem = writeProblemOf(folder);
   const cure =
     problem === null

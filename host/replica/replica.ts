@@ -343,9 +343,11 @@ export class Replica implements PoolAccess {
       ...(this.shortage !== null && { shortage: this.shortage }),
     };
     const { problem, program = null, obstacle = null } = this.#primaryTask;
+    const unusable = this.serving || state.unfit !== null ? null : this.#effects.copy.obstacle;
     const known = {
       ...state,
-      unfit: state.unfit ?? (this.serving ? null : obstacle),
+      unfit: state.unfit ?? unusable ?? (this.serving ? null : obstacle),
+      ...(unusable !== null && { schemaProblem: unusable }),
       ...(problem !== null && { workerProblem: problem }),
       ...(program !== null && { program }),
     };

@@ -185,6 +185,8 @@ export const ProbeBody = Type.Object({
       ...known,
       role: Type.String(),
       workerProblem,
+      schemaProblem: ofPool.schemaProblem,
+      shortage: ofPool.shortage,
       unfit: Type.Optional(unfit),
       epoch: Type.Number(),
       /** For the pool's own thread; absent or `null`: the pool runs on the main thread. */

@@ -63,6 +63,9 @@ export function failureText(report: Reporting | null, where: "here" | "there"): 
 /** How a host begins to say it. The program has answered, and has not ended, so its state does not show it. */
 export const HANGS = "the program hangs";
 
+/** How a standby begins to say that it could not start the program. The reason and the cure follow. */
+export const UNUSABLE_FOLDER = "it cannot write to the folder of the program,";
+
 export const KEEPS_NOTHING =
   "the program writes nothing to its data folder: what it keeps elsewhere is gone after a takeover. Let it use $DATA";
 

@@ -53,7 +53,7 @@ export const PoolReport = Type.Object({
   takingOver: Type.Boolean(),
   /** The host that the release after `fence` names; it takes over by itself. */
   successor: Type.Optional(orNull(Id)),
-  /** Why the application could not serve this state. */
+  /** Why the application could not serve this state here, until a person changes something. */
   schemaProblem: Type.Optional(Text),
   /** The version in which the pool is written, as far as this host has applied it; absent before the first record. */
   format: Type.Optional(Version),

@@ -25,6 +25,7 @@ interface Alarmed {
   readonly schemaProblem?: string | undefined;
   readonly workerProblem?: string | undefined;
   readonly program?: ProgramReport | undefined;
+  readonly shortage?: string | undefined;
   readonly work?: Work | undefined;
   readonly untried?: string | undefined;
   readonly jobs?: JobReport | undefined;
@@ -32,23 +33,28 @@ interface Alarmed {
 
 /** Each takeover has such work. It is worth a note only if people can notice the delay. */
 const NOTED_MS = 2000;
+const COMES_LAST = "Other hosts come first at a takeover";
 
 function failureOf(pool: string, program: ProgramReport | undefined): readonly string[] {
   const text = failureText({ program }, "here");
-  return text === null ? [] : [`${pool}: ${text}. Other hosts come first at a takeover`];
+  return text === null ? [] : [`${pool}: ${text}. ${COMES_LAST}`];
 }
 
 /** Returns all problems that a host reports for its pools, and what delays it. */
 export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
-  pools.flatMap(({ pool, alarm, stranded = [], schemaProblem, workerProblem, jobs, work, untried, program }) => [
-    ...(work === undefined || work.forMs < NOTED_MS ? [] : [`${pool}: it ${workText(work)}`]),
-    ...(untried === undefined ? [] : [`${pool}: ${untried}`]),
-    ...(schemaProblem === undefined ? [] : [`${pool}: it cannot take over: ${schemaProblem}`]),
-    ...(alarm === null ? [] : [`${pool}: ${alarm}`]),
-    ...stranded.map((one) => `${pool}: ${strandedText(one)}`),
-    ...(workerProblem === undefined ? failureOf(pool, program) : [`${pool}: ${workerProblem}`]),
-    // Jobs that no worker runs are no wonder then.
-    ...(jobs === undefined || workerProblem !== undefined
-      ? []
-      : jobProblems(jobs).map((problem) => `${pool}: ${problem}`)),
-  ]);
+  pools.flatMap(
+    ({ pool, alarm, stranded = [], schemaProblem, workerProblem, jobs, work, untried, program, shortage }) => [
+      ...(work === undefined || work.forMs < NOTED_MS ? [] : [`${pool}: it ${workText(work)}`]),
+      ...(untried === undefined ? [] : [`${pool}: ${untried}`]),
+      ...(schemaProblem === undefined ? [] : [`${pool}: it cannot take over: ${schemaProblem}`]),
+      ...(alarm === null ? [] : [`${pool}: ${alarm}`]),
+      // The alarm of a full disk says more.
+      ...(shortage === undefined || alarm !== null ? [] : [`${pool}: ${shortage}. ${COMES_LAST}`]),
+      ...stranded.map((one) => `${pool}: ${strandedText(one)}`),
+      ...(workerProblem === undefined ? failureOf(pool, program) : [`${pool}: ${workerProblem}`]),
+      // Jobs that no worker runs are no wonder then.
+      ...(jobs === undefined || workerProblem !== undefined
+        ? []
+        : jobProblems(jobs).map((problem) => `${pool}: ${problem}`)),
+    ],
+  );

@@ -14,6 +14,7 @@ import { Ballast, MEGABYTE } from "./ballast.ts";
 import { FaultedCluster } from "./faulted-cluster.ts";
 import { mountMemory } from "./mount.ts";
 import { describeWith } from "./requirement.ts";
+import { shellCommand } from "./shell-command.ts";
 
 const inMemory = (options: string): Promise<FaultedCluster> =>
   FaultedCluster.make({ disk: (point) => mountMemory(point, options) });
@@ -219,4 +220,40 @@ describeWith(["tmpfs"], "a disk that gets full under an ordinary server", () => 
       expect(await post(8 * MEGABYTE)).toBe("200 2");
     },
   );
+});
+
+describeWith(["tmpfs"], "a standby whose folder for an ordinary server cannot be used", () => {
+  test("status, doctor and switchover name a full or read-only one, until it is repaired", async () => {
+    const pools = `pools: [{ id: main, run: "exec node ${GROWING}", data: ./kept }]`;
+    const { nodes } = await FaultedCluster.make({ hosts: 2, copies: true, extra: pools });
+    const keptOf = (host: string): string => join(nodes.folder, host, "kept");
+    for (const host of nodes.hosts.keys()) {
+      const mount = await mountMemory(keptOf(host), "size=128m");
+      onTestFinished(() => mount.end());
+    }
+    nodes.startAll();
+    const primary = await nodes.served();
+    const standby = primary === "host-a" ? "host-b" : "host-a";
+    const post = async (): Promise<string> => await (await fetch(nodes.url(), { method: "POST", body: "x" })).text();
+    const isSaid = async (text: string): Promise<boolean> => (await nodes.output("status")).includes(text);
+    expect(await post()).toBe("1");
+
+    await shellCommand("mount", "-o", "remount,ro", keptOf(standby));
+    await until(() => isSaid(`no failover is possible now (${standby}: it cannot take over: it cannot write to`));
+    expect(await nodes.output("doctor")).toMatch(/cannot write to the folder of the program, \S+kept \(EROFS\)/);
+    await expect(nodes.command("switchover")).rejects.toThrow(/kept \(EROFS\)/);
+    await shellCommand("mount", "-o", "remount,rw", keptOf(standby));
+    await until(async () => !(await isSaid("EROFS")));
+
+    const ballast = new Ballast(keptOf(standby));
+    ballast.leaveBytes(4 * MEGABYTE);
+    await until(() => isSaid("kept has less than 32 MiB left. Other hosts come first"));
+    expect(await nodes.output("doctor")).toContain(`${standby} is the last to take over`);
+    await expect(nodes.command("switchover", "--to", standby)).rejects.toThrow(/32 MiB left. Make room there/);
+    expect(await nodes.primary()).toBe(primary);
+    ballast.drop();
+    await until(async () => !(await isSaid("MiB left")));
+    await nodes.command("switchover", "--to", standby);
+    expect(await post()).toBe("2");
+  });
 });

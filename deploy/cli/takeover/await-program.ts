@@ -69,7 +69,8 @@ interface Look {
 function programAt(snapshot: ClusterSnapshot, pool: PoolId, { owner, epoch }: Term): Look {
   const serving = findServing(snapshot, pool);
   const entry = serving && poolEntryIn(serving.report, pool);
-  const failed = poolEntryAt(snapshot, owner, pool)?.program?.failed?.reason ?? null;
+  const own = poolEntryAt(snapshot, owner, pool);
+  const failed = own?.shortage ?? own?.program?.failed?.reason ?? null;
   if (serving === null || entry === null || (entry.fence?.epoch ?? 0) < epoch)
     return { type: "unserved", problem: null, text: "No host serves it now" };
   const { program } = entry;

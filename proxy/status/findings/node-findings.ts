@@ -6,6 +6,9 @@ import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./
 import type { JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../status-view.ts";
 
+/** Work of a host that takes long, such as a schema entry or its trial. */
+const PASSING = /^[^:]+: it (?:still tries schema entry |[^:]+ for \d+ s$)/;
+
 export function nodeFindings(status: JudgedView): readonly Finding[] {
   const isExplained = explained(status);
   const troubled = [...status.hosts, ...status.proxies].flatMap((node) => {
@@ -13,17 +16,24 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
     const { alarms = [], hanging = [] }: Partial<HostStatus> = node;
     const own = alarms.filter((text) => !isExplained(text));
     const wrong = nodeRemarks({ quarantined, configProblem, protocol, hanging, alarms: own });
-    return wrong.length === 0 ? [] : [{ id: node.id, detail: wrong.join("; "), lines: nodeLines(node) }];
+    return wrong.length === 0
+      ? []
+      : [{ id: node.id, detail: wrong.join("; "), lines: [...nodeLines(node), ...roomLines(node.id, own)] }];
   });
   // What several nodes report alike has one cause, such as an error in the application.
   const look = step("See what is wrong, and how to solve it.", "", "hotspare doctor");
   return [...Map.groupBy(troubled, ({ detail }) => detail)].map(([detail, nodes]) => {
+    const lines = nodes.flatMap((node) => node.lines);
+    if (detail.split("; ").every((remark) => PASSING.test(remark))) {
+      const wait = step("Wait.", "This ends by itself.", "hotspare status --watch");
+      return { ...warn(`${namesOf(nodes)} ${nodes.length === 1 ? "is" : "are"} still at work.`, detail, wait), lines };
+    }
     const room = nodes.flatMap(({ id }) => makeRoom(id, [detail]));
     const headline =
       room.length > 0
-        ? `The disk of ${namesOf(nodes)} is full.`
+        ? `The disk of ${namesOf(nodes)} is ${FULL_DISK.test(detail) ? "full" : "nearly full"}.`
         : `${namesOf(nodes)} ${nodes.length === 1 ? "needs" : "need"} a look.`;
-    return { ...warn(headline, detail, ...room, look), lines: nodes.flatMap(({ lines }) => lines) };
+    return { ...warn(headline, detail, ...room, look), lines };
   });
 }
 
@@ -41,11 +51,20 @@ function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | Pr
   ];
 }
 
+function roomLines(id: string, alarms: readonly string[]): readonly FindingLine[] {
+  const [shortage, folder] = LITTLE_ROOM.exec(alarms.join("\n")) ?? [];
+  if (shortage === undefined) return [];
+  const mend = `make room on the disk of ${folder} on the machine of ${id}; the host then goes on by itself`;
+  return [warning("space", `${id} is the last to take over: ${shortage}`, mend, { follows: [[trouble.disk(id)]] })];
+}
+
 const FULL_DISK = /HS_DATA_UNSUITABLE: (the disk of .+? is full)/;
+const LITTLE_ROOM = /the disk of (.+?) has less than \d+ MiB left/;
 
 /** @param alarms of the host, which stay the last ones that it has sent if its process has ended. */
 export function makeRoom(id: string, alarms: readonly string[]): readonly Step[] {
-  const full = FULL_DISK.exec(alarms.join("\n"))?.[1];
+  const said = alarms.join("\n");
+  const full = FULL_DISK.exec(said)?.[1] ?? LITTLE_ROOM.exec(said)?.[0];
   return full === undefined
     ? []
     : [step(`Make room on ${id}.`, `It has said that ${full}. Delete other files than those of Hotspare.`, "df -h")];

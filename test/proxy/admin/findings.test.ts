@@ -214,6 +214,31 @@ describe("the status page begins with", () => {
     expect(findings(statusOf(world)).map(({ headline }) => headline)).toEqual(["host-b and host-c need a look."]);
   });
 
+  test("the advice to wait while standbys try a schema entry, because the doctor would find nothing", () => {
+    const untried = "it still tries schema entry orders on a copy of its state";
+    const world = followed().after(100);
+    for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 1), untried }));
+    expect(first(world)).toMatchObject({
+      headline: "host-b and host-c are still at work.",
+      steps: [{ order: "Wait." }],
+    });
+  });
+
+  test("the standby whose disk is nearly full", () => {
+    const shortage = "the disk of /srv/notes has less than 32 MiB left";
+    const world = followed().after(100);
+    world.heard(B, report(B, { fence: fence(A, 1), shortage }));
+    expect(first(world)).toMatchObject({ headline: "The disk of host-b is nearly full." });
+  });
+
+  test("the advice to distribute a new CA, and not to replace the certificate that it has signed", () => {
+    const status = statusOf(followed());
+    const certificates = [{ reason: "tls.control.cert: another CA has signed the new certificate", isRejected: false }];
+    const [finding] = findings({ ...status, hosts: status.hosts.map((host) => ({ ...host, certificates })) });
+    expect(JSON.stringify([finding?.steps, finding?.lines])).toMatch(/Add the new CA.*add the new CA/);
+    expect(JSON.stringify(finding)).not.toMatch(/replace the/i);
+  });
+
   test("the maintenance that prevents a takeover, and how to end it", () => {
     const status = statusOf(followed());
     const maintenance = { by: "kim", atMs: 0, reason: "new switches", untilMs: null };

@@ -98,7 +98,8 @@ function stalled(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host, report }) => {
     const ageMs = report.mainTickAgeMs;
     // If the main thread hangs, its report on the other threads is as old as its last tick.
-    const advice = "find long statements or loops in the application";
+    const isStarting = report.pools.length === 0 || (report.opening ?? []).length > 0;
+    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application`;
     if (ageMs <= STALLED_MS) return report.pools.flatMap((entry) => poolStalled(host.id, entry, advice));
     const states = report.pools.map(({ pool }) => trouble.hung(host.id, pool));
     const text = `the main thread of ${host.id} has not ticked for ${Math.round(ageMs)} ms`;

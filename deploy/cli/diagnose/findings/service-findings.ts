@@ -9,6 +9,7 @@ import {
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
 import { ENTRY_FAILED, ineligibilityOf, maxLagMsOf, vaultProblemOf } from "../../../../shared/wire/eligibility.ts";
+import { UNUSABLE_FOLDER } from "../../../../shared/wire/program-report.ts";
 import { stuckAtOf } from "../../../../shared/wire/stranded.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import { vaultCure } from "./vault-findings.ts";
@@ -164,7 +165,9 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
   const isStuck = stuckAtOf({ alarm }) !== null;
   const mend = isStuck
     ? "it restores from the primary's next checkpoint. If there is no primary, start the host that was primary last. Otherwise run hotspare failover --dry-run to see what is left"
-    : "see docs/errors.md for the code, and the host's log";
+    : alarm.startsWith("HS_DATA_UNSUITABLE")
+      ? `do on the machine of ${host} what the message says; the host then goes on by itself`
+      : "see docs/errors.md for the code, and the host's log";
   const follows = isBehind(alarm) ? [[trouble.behind(pool)]] : links.follows;
   return passingError(SUBJECT, `pool ${pool}: ${host} has stopped: ${alarm}`, mend, { ...links, follows });
 }
@@ -190,6 +193,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string }[] = [
     mend: "update the application on its machine, and restart the host",
   },
   { unfit: /^(?:it is )?restoring/, mend: "wait: the host reads the state from the vault" },
+  {
+    unfit: new RegExp(`^${UNUSABLE_FOLDER}`),
+    mend: "do that on its machine; the host can then take over without a restart",
+  },
   { unfit: FENCED, mend: "find out why the host was deposed, then run hotspare reenrol with its name" },
 ];
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
