@@ -37,6 +37,8 @@ export interface BackupKeeperOptions {
 interface Kept {
   readonly pool: PoolId;
   readonly to: string;
+  /** When the last attempt began. */
+  triedMs: number;
   completeMs: number | null;
   problem: string | null;
   /** When the next restore on trial is due. */
@@ -51,6 +53,17 @@ const SILENT_MS = 10_000;
 const FIRST_PROOF_MS = 10 * 60_000;
 const PROOF_MS = 24 * 60 * 60_000;
 const MAX_TEXT = 1024;
+/** Hosts look so often whose turn it is. Otherwise hosts that restart each day would never make a daily backup. */
+const LOOK_MS = 10_000;
+const RETRY_MS = 60_000;
+
+/** Each time for a copy is also one for a look. */
+const lookMsOf = ({ everyMs }: BackupConfig): number => Math.floor(everyMs / Math.ceil(everyMs / LOOK_MS));
+
+function isDue({ triedMs, problem }: Kept, backup: BackupConfig, nowMs: number): boolean {
+  const gapMs = problem === null ? backup.everyMs : Math.min(backup.everyMs, RETRY_MS);
+  return nowMs - triedMs >= gapMs - lookMsOf(backup) / 2;
+}
 
 export class BackupKeeper {
   readonly #options: BackupKeeperOptions;
@@ -68,7 +81,11 @@ export class BackupKeeper {
     this.#tasks = [
       ...workers.map(
         ({ backup, worker }) =>
-          new RepeatingTask({ clock, gapMs: backup.everyMs, work: (signal) => this.#copyAll(backup, worker, signal) }),
+          new RepeatingTask({
+            clock,
+            gapMs: lookMsOf(backup),
+            work: (signal) => this.#copyAll(backup, worker, signal),
+          }),
       ),
       new RepeatingTask({ clock, gapMs: TELL_MS, work: async () => this.#tell() }),
     ];
@@ -79,11 +96,8 @@ export class BackupKeeper {
     for (const worker of this.#workers) worker.stop();
   }
 
-  async #copyAll(
-    { to, key, keepMs, pools }: BackupConfig,
-    worker: Pick<BackupWorker, "copy">,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #copyAll(backup: BackupConfig, worker: Pick<BackupWorker, "copy">, signal: AbortSignal): Promise<void> {
+    const { to, key, keepMs, pools } = backup;
     const others = await this.#look();
     for (const report of this.#options.reports()) {
       const pool = report.pool as PoolId;
@@ -92,8 +106,9 @@ export class BackupKeeper {
         this.#kept.delete(`${to} ${pool}`);
         continue;
       }
-      const begins = !this.#kept.has(`${to} ${pool}`);
-      if (report.slot > 0)
+      const kept = this.#kept.get(`${to} ${pool}`);
+      const begins = kept === undefined;
+      if (report.slot > 0 && (begins || isDue(kept, backup, this.#options.clock.monotonicMs())))
         await this.#copy({ pool, upTo: slot(report.slot), keepMs, begins }, { to, key, worker, signal });
       signal.throwIfAborted();
     }
@@ -108,8 +123,9 @@ export class BackupKeeper {
     const { pool } = request;
     const name = `${to} ${pool}`;
     const beganMs = clock.monotonicMs();
-    const fresh = { pool, to: placeText(to), completeMs: null, problem: null, proof: null };
+    const fresh = { pool, to: placeText(to), triedMs: beganMs, completeMs: null, problem: null, proof: null };
     const kept: Kept = this.#kept.get(name) ?? { ...fresh, proofDueMs: beganMs + FIRST_PROOF_MS };
+    kept.triedMs = beganMs;
     this.#kept.set(name, kept);
     try {
       const copied = await worker.copy(request, signal);

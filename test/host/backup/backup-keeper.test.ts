@@ -21,6 +21,12 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   const other = { tick: 0, role: "standby", isAlive: true };
   const claim = { slot: 5, hash: "0".repeat(64) };
   const proofs: (() => void)[] = [];
+  const place = { isFull: false };
+  const copy = async (request: BackupRequest): Promise<BackupRequest["upTo"]> => {
+    asked.push(request);
+    if (place.isFull) throw new Error("the disk is full");
+    return request.upTo;
+  };
   const keeper = new BackupKeeper({
     self: B,
     backups: [{ to: "/mnt/backup", everyMs, keepMs: 1, pools: null, key: null }],
@@ -32,13 +38,13 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
       const status = { tick: other.tick, pools: [{ pool: POOL, role: other.role, stateHashes: [claim] }] };
       return { status, isHeard: false, askedMs: 0 } as never;
     },
-    open: () => ({ copy: async (request) => (asked.push(request), request.upTo), stop: () => undefined }),
+    open: () => ({ copy, stop: () => undefined }),
     prove: () => new Promise((resolve) => proofs.push(() => resolve(null))),
     tell: (backups) => (told = backups),
     clock,
     log: silentLog,
   });
-  return { keeper, clock, asked, other, proofs, told: () => told };
+  return { keeper, clock, asked, other, place, proofs, told: () => told };
 }
 
 test("a primary leaves the backup to a standby, and makes it when that one is gone", async () => {
@@ -59,6 +65,22 @@ test("a primary leaves frequent backups to a standby whose status is the same at
     await clock.pass(1000);
   }
   expect(asked).toEqual([]);
+  keeper.stop();
+});
+
+test("a host makes a daily backup soon after its start, repeats one that failed, and then waits for a day", async () => {
+  const { keeper, clock, asked, other, place, told } = keeperOf("standby", 24 * 60 * EVERY_MS);
+  other.role = "primary";
+  place.isFull = true;
+  await clock.pass(EVERY_MS / 2);
+  expect(told()).toMatchObject([{ ageMs: null, problem: "the disk is full" }]);
+  place.isFull = false;
+  await clock.pass(EVERY_MS);
+  expect(told()).toMatchObject([{ problem: null }]);
+  await clock.pass(23 * 60 * EVERY_MS);
+  expect(asked).toHaveLength(2);
+  await clock.pass(60 * EVERY_MS);
+  expect(asked).toHaveLength(3);
   keeper.stop();
 });
 
