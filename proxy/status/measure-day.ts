@@ -39,7 +39,7 @@ async function measure(register: Registry, { clock, status, onStatus }: MeasureO
   const now = status();
   onStatus(now);
   const { hosts, pools } = now;
-  const writes = hosts.flatMap(({ vault, health }) => (vault?.ok && health === "up" ? [vault.latencyMs] : []));
+  const writes = hosts.flatMap(({ vault, health }) => (vault?.ok && health === "up" ? (vault.latencyMs ?? []) : []));
   const lags = pools.flatMap(({ standbys }) => standbys.map(({ lagMs }) => lagMs)).filter(isKnownLag);
   return { atMs: clock.wallMs(), requests, failures, vaultMs: largest(writes), lagMs: largest(lags) };
 }

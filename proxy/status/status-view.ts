@@ -1,6 +1,6 @@
 /**
- * The status of a cluster: `proxy-status.ts` builds it, the page shows it, and commands read it from proxies, also of older
- * versions, which lack what is optional here. Its types for proxies and for commands follow from this schema.
+ * The status of a cluster: `cluster-view.ts` makes it, `proxy-status.ts` adds what a proxy knows, and the page shows it.
+ * Commands read it from proxies, also of older versions, which lack what is optional here. Its types follow from this schema.
  * `reported-fields.ts` lists what it shows as nodes report it. Times are in milliseconds.
  */
 import { Type, type Static } from "typebox";

@@ -28,6 +28,14 @@ test("status knows of maintenance and of who is offline from hosts alone", async
   expect(out).toMatch(/^proxy-2 .*taken offline by ann: switches/m);
 });
 
+test("status shows the fields of a host's signed report when no proxy answers", async () => {
+  await nodes.kill("proxy-1");
+  await nodes.kill("proxy-2");
+  nodes.views.set("host-b", { host: "host-b", version: "0.1.0", pools: [] });
+  nodes.report("host-b", { role: "standby" }, { pendingRestart: ["hosts[host-b].listen"] });
+  expect((await nodes.run(["status"])).out).toMatch(/^host-b +up +standby .*needs a restart for hosts\[host-b\]/m);
+});
+
 test("status knows from hosts alone that a pool is exported, and that is no trouble", async () => {
   await nodes.kill("proxy-1");
   await nodes.kill("proxy-2");

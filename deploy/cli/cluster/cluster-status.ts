@@ -1,29 +1,35 @@
 /**
  * Collects the state of a cluster from its nodes: from the proxies' admin addresses, or, if no proxy answers, from the
- * hosts' unsigned probes. Names each silent node with the reason. Never hangs or throws.
+ * hosts. Names each silent node with the reason. Never hangs or throws.
  */
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeSockets } from "../../../shared/net/sockets.ts";
 import { releaseName } from "../../../shared/wire/release-name.ts";
-import { reportedHost } from "../../../proxy/status/busy-workers.ts";
-import { hostVaultProblem, writeProblem } from "../../../proxy/status/known-vault.ts";
-import { reportedPool } from "../../../proxy/status/reported-pool.ts";
 import { clusterAddresses, type ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { askedAddresses } from "./asked-addresses.ts";
-import { askJson, type JsonAnswer } from "./ask-json.ts";
+import { askJson } from "./ask-json.ts";
 import { differenceText, heardView, mergedView } from "./merged-view.ts";
 import { nodesOnThisMachine, thisMachine } from "./nodes-on-this-machine.ts";
 import {
   ProbeBody,
   View,
-  type HostStatus,
   type MaintenanceStatus,
   type PoolStatus,
   type ProxyNodeStatus,
 } from "../../../proxy/status/status-view.ts";
 import { formatAddress, isLoopback, type Address } from "../../../shared/net/address.ts";
 import { OF_PROXY } from "../../../proxy/status/reported-fields.ts";
+import { clusterView, type HeardHost, type SeenPool } from "../../../proxy/status/cluster-view.ts";
+import {
+  exclusionReason,
+  NO_DECISIONS,
+  poolDecisions,
+  type Decisions,
+} from "../../../shared/formats/revisions/decisions.ts";
+import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import type { ClusterSnapshot } from "./cluster-client.ts";
 
 type Unshown = "pools" | "sees" | "clockDeviationMs" | "health" | "reason" | "agrees";
 
@@ -63,10 +69,15 @@ export const isAsWanted = ({ state, exported = null }: Pick<PoolStatus, "state" 
 export interface StatusQuery {
   readonly sockets: Pick<NodeSockets, "admin" | "control">;
   readonly clock: Clock;
+  /**
+   * Asks the hosts with signed messages, for when no proxy answers. Without that they tell no decisions of operators, and only
+   * a part of their reports. Returns `null` if this machine cannot sign.
+   */
+  readonly snapshot?: () => Promise<ClusterSnapshot | null>;
 }
 
 const TIMEOUT_MS = 2000;
-/** What hosts and older proxies do not say. */
+/** What older proxies do not say. */
 const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPools: [] };
 
 /** Takes at most about three times the time-out of one request. */
@@ -188,59 +199,55 @@ function sameView(one: View, other: View): boolean {
   return essence(one) === essence(other);
 }
 
-async function viewOfHosts(config: Config, { sockets, clock }: StatusQuery): Promise<View> {
+async function viewOfHosts(config: Config, { sockets, clock, snapshot }: StatusQuery): Promise<View> {
   const question = { path: "/health", sockets: sockets.control, clock, timeoutMs: TIMEOUT_MS };
-  const answers = await Promise.all(
-    config.hosts.map(({ control: address }) => askJson({ ...question, address }, ProbeBody)),
-  );
-  const hosts = config.hosts.map(({ id }, index) =>
-    hostStatus(id, answers[index], { ...config.health, wallMs: clock.wallMs() }),
-  );
-  const bodies = answers.flatMap(({ body }) => body ?? []);
-  // A host may have pools that this copy of the configuration lacks.
-  const pools = new Set([
-    ...config.pools.map(({ id }): string => id),
-    ...bodies.flatMap((body) => body.pools.map(({ pool }) => pool)),
+  const [signed = null, answers] = await Promise.all([
+    snapshot?.(),
+    Promise.all(
+      config.hosts.map(async ({ id, control: address }) => ({
+        id,
+        ...(await askJson({ ...question, address }, ProbeBody)),
+      })),
+    ),
   ]);
+  const hosts = answers.map(({ id, ...answer }): HeardHost => {
+    const whole = signed?.hosts.find(({ host }) => host.id === id)?.report;
+    const heard = { id, ageMs: 0, isFresh: true };
+    if (answer.body === null) return { ...heard, health: "down", reason: answer.reason, report: null };
+    return { ...heard, health: "up", reason: null, report: whole ?? { ...answer.body, probe: answer.body.vault } };
+  });
+  const bodies = answers.flatMap(({ body }) => body ?? []);
+  const decisions = signed?.decisions ?? NO_DECISIONS;
+  // A host may have pools that this copy of the configuration lacks.
+  const ids = new Set([
+    ...config.pools.map(({ id }) => id),
+    ...bodies.flatMap(({ pools }) => pools.map(({ pool }) => pool as PoolId)),
+  ]);
+  const seen = [...ids].map((id) => seenPool(id, bodies, decisions));
+  const view = clusterView({ config, decisions, hosts, wallMs: clock.wallMs() }, seen);
+  const isWhole = signed?.hosts.some(({ report }) => report !== null) === true;
   return {
-    cluster: config.cluster,
-    pools: [...pools].map((id) => poolStatus(id, bodies, clock.wallMs())),
-    hosts,
+    ...view,
+    pools: view.pools.map((pool) => ({ ...pool, parked: 0 })),
+    hosts: view.hosts.map(({ offline, ...host }) => ({ ...host, ...UNMEASURED, ...(signed && { offline }) })),
+    proxies: config.proxies.map(({ id }) => ({ id, offline: exclusionReason(decisions, id) })),
+    backups: isWhole ? view.backups : [],
   };
 }
 
-type HostAnswer = JsonAnswer<typeof ProbeBody> | undefined;
-
-interface Judging {
-  readonly hangMs: number;
-  readonly wallMs: number;
-}
-
-function hostStatus(id: string, answer: HostAnswer, { hangMs, wallMs }: Judging): HostStatus {
-  const unknown = { id, clockOffsetMs: null, clockErrorMs: null, configHash: null };
-  if (!answer?.body) {
-    const reason = answer?.reason ?? "";
-    return { ...unknown, role: null, health: "down", reason, version: null, alarms: [], quarantined: null };
-  }
-  const { version, keys = null, quarantined = null, vault: probe = null, certificates = [] } = answer.body;
-  const problem = probe === null ? null : hostVaultProblem(probe, wallMs);
-  const release = releaseName(version, probe !== null);
-  const report = { version, release, keys, quarantined, certificates, ...reportedHost(answer.body, probe, hangMs) };
-  const vault = problem !== null && { vault: { ok: false, problem } };
-  return { ...unknown, ...report, ...vault, health: "up", reason: null };
-}
+const UNMEASURED = { clockOffsetMs: null, clockErrorMs: null };
 
 /** A deposed host that does not know it yet may also report that it serves, so the newest epoch counts. */
-function poolStatus(id: string, bodies: readonly ProbeBody[], wallMs: number): PoolStatus {
+function seenPool(id: PoolId, bodies: readonly ProbeBody[], decisions: Decisions): SeenPool {
   const entries = bodies.flatMap(({ host, pools }) =>
     pools.filter(({ pool }) => pool === id).map((entry) => ({ host, ...entry })),
   );
   const [primary] = entries.filter(({ serving }) => serving).toSorted((one, other) => other.epoch - one.epoch);
-  const writing = primary === undefined ? bodies : bodies.filter(({ host }) => host === primary.host);
-  // A host of an older version does not report its probe, and counts as one that can write.
-  const probed = writing.map(({ host, vault }) => ({ host, probe: vault ?? { ok: true, ageMs: 0 } }));
   const state = primary ? "serving" : bodies.length > 0 ? "waiting" : "unknown";
-  const problem = writeProblem(probed, primary?.writesRefused, wallMs);
-  const reported = reportedPool(entries, { state, primary: primary?.host ?? null, problem });
-  return { ...reported, id, epoch: Math.max(0, ...entries.map(({ epoch }) => epoch)), parked: 0 };
+  return {
+    id,
+    state: exportEntry(poolDecisions(decisions), id) === null ? state : "exported",
+    epoch: Math.max(0, ...entries.map(({ epoch }) => epoch)),
+    primary: primary?.host ?? null,
+  };
 }

@@ -1,6 +1,6 @@
 /**
  * `hotspare status`: shows pools, hosts and proxies, as reported by the nodes. It does not need the vault, but
- * certificates if there is TLS. It needs the secret only if no proxy answers, to show maintenance and offline nodes, and
+ * certificates if there is TLS. It needs the secret only if no proxy answers, to show decisions and whole reports, and
  * to be sure that no configuration names a pool of the vault.
  */
 import type { Command } from "commander";
@@ -8,10 +8,7 @@ import type { UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
-import { exclusionReason, maintenanceAt, poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
-import { exportEntry, soleHostOf, type PoolDecisions } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { clusterStatus, isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
-import type { PoolStatus } from "../../../proxy/status/status-view.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
@@ -27,6 +24,7 @@ import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { isServedElsewhere } from "../../../proxy/status/findings/reach-findings.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
+import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
 
 interface StatusOptions extends CommandOptions {
   readonly watch?: true;
@@ -50,11 +48,12 @@ async function run(config: Config, { watch, json }: StatusOptions, context: Comm
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context, { onUnusable });
   if (watch) for (const error of unusable) context.warn(reasonOf(error));
   const own = await nodesOnThisMachine(config, thisMachine(context.clock));
+  const snapshot = (): Promise<ClusterSnapshot | null> => snapshotIfSigned(config, context);
   let unconfigured: readonly UnconfiguredPool[] | null = null;
   for (;;) {
-    const asked = await clusterStatus(config, { sockets, clock: context.clock });
+    const asked = await clusterStatus(config, { sockets, clock: context.clock, snapshot });
     const disks = await readDisks(config, own, readMachine(config, own), context.clock);
-    const status = withDisks(await withDecisions(config, asked, context), disks);
+    const status = withDisks(asked, disks);
     // Once is enough: the configuration of this command stays the same, and the share has other work.
     const members = await askMembers(config, context);
     const lost = (unconfigured ??= await lostPools(config, status, own, context));
@@ -87,33 +86,14 @@ function withDisks(status: ClusterStatus, disks: readonly DiskFacts[]): ClusterS
   return { ...status, hosts };
 }
 
-/** Hosts report operators' decisions only to signed requests, so this needs the secret. */
-async function withDecisions(config: Config, status: ClusterStatus, context: CommandContext): Promise<ClusterStatus> {
-  if (status.source !== "hosts") return status;
+/** Returns `null` if this machine lacks the secret or a certificate. */
+async function snapshotIfSigned(config: Config, context: CommandContext): Promise<ClusterSnapshot | null> {
   try {
-    const { decisions } = await withClient(config, context, (client) => client.snapshot());
-    const withOffline = <Node extends { readonly id: string }>(node: Node) => ({
-      ...node,
-      offline: exclusionReason(decisions, node.id),
-    });
-    const maintenance = maintenanceAt(decisions, context.clock.wallMs());
-    const pools = status.pools.map((pool) => withDecided(pool, poolDecisions(decisions)));
-    return {
-      ...status,
-      pools,
-      hosts: status.hosts.map(withOffline),
-      proxies: status.proxies.map(withOffline),
-      maintenance,
-    };
+    return await withClient(config, context, (client) => client.snapshot());
   } catch (error) {
     if (!isHotspareError(error)) throw error;
-    return status;
+    return null;
   }
-}
-
-function withDecided(pool: PoolStatus, decided: PoolDecisions): PoolStatus {
-  const [exported, alone] = [exportEntry(decided, pool.id), soleHostOf(decided, pool.id)];
-  return { ...pool, state: exported === null ? pool.state : "exported", exported, alone };
 }
 
 /** `own`: ids of the nodes on this machine. */

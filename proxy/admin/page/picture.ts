@@ -68,7 +68,7 @@ const lineOfVault = ({ health, vault }: Host): Line => {
 };
 
 function vaultText({ hosts }: ProxyStatus): string {
-  const times = hosts.flatMap(({ vault, health }) => (vault?.ok && health === "up" ? [vault.latencyMs] : []));
+  const times = hosts.flatMap(({ vault, health }) => (vault?.ok && health === "up" ? (vault.latencyMs ?? []) : []));
   if (times.length > 0) return `a write takes ${Math.max(...times).toFixed(1)} ms`;
   return hosts.some(({ health }) => health === "up") ? "no host can write to it" : "no host says how it is";
 }
