@@ -110,7 +110,7 @@ const LONG: Readonly<Record<string, string>> = {
 const MAX_LINES = 400;
 
 /** Folders in which each test name with its title is a sentence that needs no look at the test. */
-const NAMED_TESTS = /^test\/(?:host|proxy|shared)\//;
+const NAMED_TESTS = /^test\/(?:deploy|host|proxy|shared)\//;
 /** Beginnings of a test name that leave open which component acts. */
 const VAGUE = "(?:that|of|what|who|whom|whose|whoever|those|nobody|somebody) ";
 const VAGUE_NAME = new RegExp(`\\(\\s*(["'\`])${VAGUE}.*?\\1,\\s*(?:async )?\\(`, "g");

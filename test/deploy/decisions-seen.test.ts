@@ -12,7 +12,7 @@ beforeEach(async () => {
 });
 afterEach(() => nodes.stop());
 
-test("status knows of maintenance and of who is offline from hosts alone", async () => {
+test("status learns of a maintenance and of offline nodes from hosts alone", async () => {
   await nodes.kill("proxy-1");
   await nodes.kill("proxy-2");
   const entry = { pool: "main", role: "primary", serving: true, epoch: 1, slot: 3, lagMs: 0, alarm: null };
@@ -48,7 +48,7 @@ test("status knows from hosts alone that a pool is exported, and that is no trou
   expect([code, out]).toEqual([0, expect.stringMatching(/^main +exported .*exported by ann: switches/m)]);
 });
 
-test("the doctor does not look for who was removed, though this copy of the file still has it", async () => {
+test("the doctor does not look for a removed node, though this copy of the file still has it", async () => {
   for (const id of ["host-c", "proxy-2"]) await nodes.kill(id);
   const texts = async (): Promise<readonly string[]> => {
     const { out } = await nodes.run(["doctor", "--json"]);

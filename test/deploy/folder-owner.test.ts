@@ -11,7 +11,7 @@ import { temporaryFolder } from "../shared/config/example-config.ts";
 const USER = 1234;
 const GROUP = 2345;
 
-describe.skipIf(process.getuid?.() !== 0)("what root makes belongs to the owner of the folder", () => {
+describe.skipIf(process.getuid?.() !== 0)("a file that root makes belongs to the owner of the folder", () => {
   const base = temporaryFolder();
 
   function ownFolder(name: string): string {
@@ -58,7 +58,7 @@ describe.skipIf(process.getuid?.() !== 0)("what root makes belongs to the owner 
     expect(lstatSync(source).uid).toBe(0);
   });
 
-  it("also a vault in a folder of root", () => {
+  it("also in a vault in a folder of root", () => {
     const folder = ownFolder("etc");
     const vault = join(base, "mnt", "vault");
     writeFileSync(
@@ -74,7 +74,7 @@ hosts:
     expect([status, lstatSync(vault).uid, strangers(vault)]).toEqual([0, USER, []]);
   });
 
-  it("and says what to do where a share gives root no rights", () => {
+  it("or the command says what to do, where a share gives root no rights", () => {
     const folder = ownFolder("squashed");
     expect(spawnSync(process.execPath, [MAIN, "init", "--yes"], { cwd: folder }).status).toBe(0);
     chmodSync(folder, 0o755);
@@ -84,7 +84,7 @@ hosts:
     expect([status, stderr]).toEqual([73, expect.stringContaining("with sudo -u hotspare (HS_VAULT_UNWRITABLE)")]);
   });
 
-  it("but no file of root elsewhere to which that user has made a link", () => {
+  it("except a file of root elsewhere to which that user has made a link", () => {
     const folder = ownFolder("links");
     const secret = join(base, "secret");
     writeFileSync(secret, "");
@@ -95,7 +95,7 @@ hosts:
     expect([lstatSync(join(folder, "data")).uid, lstatSync(secret).uid]).toEqual([USER, 0]);
   });
 
-  it("nor what was there, where the folder belongs to root", () => {
+  it("except older files, where the folder belongs to root", () => {
     const data = join(base, "rootly", "data");
     const giveAway = giverFor(data);
     mkdirSync(data, { recursive: true });

@@ -262,7 +262,7 @@ describe("the commands of the documentation", () => {
 });
 
 describe("the pods", () => {
-  it.each(["host", "proxy"])("of each %s run a command that there is", (kind) => {
+  it.each(["host", "proxy"])("run a command that exists, in each %s", (kind) => {
     const args = sets.find(({ metadata }) => metadata?.name === `hotspare-${kind}`)?.spec?.template.spec?.containers[0]
       ?.args;
     expect(args).toEqual([kind, "--id", "$(POD_NAME)"]);

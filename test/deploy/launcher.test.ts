@@ -25,7 +25,7 @@ const runIn = (env: NodeJS.ProcessEnv, ...args: readonly string[]) =>
   spawnSync(process.execPath, args, { encoding: "utf8", cwd: folder, env: { ...process.env, ...env } });
 
 describe("the launcher", () => {
-  it("on a Node of the right line that lacks what the store needs, too", () => {
+  it("ends with 78 on a Node of the right line that lacks what the store needs", () => {
     const old = join(folder, "older.cjs");
     writeFileSync(old, 'Object.defineProperty(process, "version", { value: "v24.9.0" });');
     expect(run("--require", old, launcher, "version")).toMatchObject({ status: 78, stdout: "" });

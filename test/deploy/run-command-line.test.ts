@@ -129,7 +129,7 @@ describe("help", () => {
     for (const { name, summary } of COMMANDS) expect(out).toMatch(new RegExp(`\\b${name}\\b.*${summary.slice(0, 20)}`));
   });
 
-  it.each(COMMANDS.map(({ name }) => name))("of %s shows an example", async (name) => {
+  it.each(COMMANDS.map(({ name }) => name))("shows an example for %s", async (name) => {
     const { code, out } = await hotspare([name, "--help"]);
     expect(code).toBe(0);
     expect(out).toContain(`Example:\n  hotspare ${name}`);
@@ -138,7 +138,7 @@ describe("help", () => {
 });
 
 describe("version", () => {
-  it.each(["--version", "-V"])("is told by %s too", async (flag) => {
+  it.each(["--version", "-V"])("is printed by %s, too", async (flag) => {
     const { code, out } = await hotspare([flag]);
     expect([code, out]).toEqual([0, expect.stringMatching(/^\d+\.\d+\.\d+$/)]);
   });

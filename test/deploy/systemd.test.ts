@@ -115,7 +115,7 @@ describe("the units", () => {
     expect(text).toMatch(/^WatchdogSignal=SIGKILL$/m);
   });
 
-  it("of the address helper stops after its proxy, which finishes its connections, and before the network", () => {
+  it("stop the address helper after its proxy, which finishes its connections, and before the network", () => {
     const text = readFileSync(join(root, "deploy/systemd/hotspare-addresses@.service"), "utf8");
     expect(text).toMatch(/^Before=hotspare-proxy@%i\.service$/m);
     expect(text).toMatch(/^After=network\.target$/m);

@@ -26,7 +26,7 @@ async function open() {
   return { file, get, post, url: page.url };
 }
 
-test("asks, says what would be created, and creates it only then", async () => {
+test("the page for a new cluster asks, says what would be created, and creates it only then", async () => {
   const { file, get, post } = await open();
   expect(await get()).toContain("Name of the cluster");
   const plan = await get("?filled=1&cluster=shop");
@@ -39,7 +39,7 @@ test("asks, says what would be created, and creates it only then", async () => {
   expect(await post({ cluster: "other" })).toContain("exists already");
 });
 
-test("says what is wrong with an answer, and keeps what was typed as text", async () => {
+test("the page for a new cluster names a wrong answer, and keeps what was typed as text", async () => {
   const { file, get } = await open();
   const page = await get(`?filled=1&hosts=many&cluster=${encodeURIComponent('"><script>')}`);
   expect(page).toContain("&quot;&gt;&lt;script&gt;");
@@ -48,7 +48,7 @@ test("says what is wrong with an answer, and keeps what was typed as text", asyn
   expect(existsSync(file)).toBe(false);
 });
 
-test("without the address that the command prints there is nothing", async () => {
+test("the page for a new cluster answers 404 outside the address that the command prints", async () => {
   const { url } = await open();
   const { origin } = new URL(url);
   expect((await fetch(origin)).status).toBe(404);

@@ -84,7 +84,9 @@ test.each([
   ["/api/v1/status", 401],
   ["/api/v1/events", 401],
   ["/metrics", 401],
-])("without a token %s answers %i", async (path, status) => expect((await ask(path)).status).toBe(status));
+])("the admin listener answers %s without a token with %i", async (path, status) =>
+  expect((await ask(path)).status).toBe(status),
+);
 
 test("a token reads what a program needs", async () => {
   const headers = { authorization: `Bearer ${watcher.text}`, accept: "application/json" };

@@ -32,9 +32,9 @@ test.each([
     "The jobs of main are held up.",
   ],
   ["host-a: refused", "Nobody knows the jobs of main now."],
-])("%j: %s", (found, text) => expect(headline(found)).toBe(text));
+])("the page of jobs judges %j: %s", (found, text) => expect(headline(found)).toBe(text));
 
-test("nothing looks well while no host can say how the jobs are", () => {
+test("the page of jobs shows nothing as well while no host reports on the jobs", () => {
   const page = pageOf("host-a: refused");
   expect(page).toContain("host-a: refused");
   expect(page.slice(page.indexOf("<main"))).not.toMatch(/aria-label="well"|<table/);
@@ -66,7 +66,7 @@ test("a job that failed long ago does not hide that no worker runs others", () =
   expect(headline(jobsOf(jobsNamed("mail", { failed: 1 }), waiting))).toBe("Jobs wait, and no worker runs them.");
 });
 
-test("jobs that failed and run again do not look well", () => {
+test("the page of jobs does not show jobs as well that failed and run again", () => {
   const page = pageOf(jobsOf(jobsNamed("mail", { later: 2, retrying: 2, lastError: "no answer" })));
   expect(page).toContain("Some named mail have failed, and run again by themselves.");
   expect(page).toContain("run again after an error");

@@ -5,7 +5,7 @@ import { openApi } from "../../../deploy/admin/openapi.ts";
 import { checkFields } from "../../../deploy/admin/operation.ts";
 import { operationAt, operations } from "../../../deploy/admin/operations.ts";
 
-test("the document is valid, and has each operation with its fields", async () => {
+test("the OpenAPI document is valid, and has each operation with its fields", async () => {
   const document = structuredClone(openApi()) as Record<string, unknown>;
   const { valid, errors } = await new Validator().validate(document);
   expect(errors).toBeUndefined();
@@ -20,7 +20,7 @@ test.each([
   ["node/offline", { node: "host-a", last: "yes" }, "last: found yes, expected true or false"],
   ["maintenance/on", { for: "1h" }, "reason is missing: the others need it"],
   ["pool/export", { pool: "main", reason: "x".repeat(257) }, "reason: found 257 characters, expected at most 256"],
-])("%s with %j says what is wrong", (path, fields, message) => {
+])("the admin API answers %s with %j by saying what is wrong", (path, fields, message) => {
   const operation = operationAt(path)!;
   expect(() => checkFields(operation, new Map(Object.entries(fields)), { dryRun: false })).toThrow(message);
 });

@@ -17,7 +17,7 @@ const done = (text: string): Outcome => ({ text, result: {} });
 const LONG_MS = 10_000;
 const runs = (): Runs => new Runs({ clock: systemClock, random: systemRandom });
 
-test("tells the steps while an operation runs, and its result afterwards", async () => {
+test("the list of runs shows the steps of an operation while it runs, and its result afterwards", async () => {
   const all = runs();
   const { promise, resolve } = Promise.withResolvers<Outcome>();
   const { id } = all.start(wanted(), (onStep) => {
@@ -31,7 +31,7 @@ test("tells the steps while an operation runs, and its result afterwards", async
   expect(all.find(id)?.end).toMatchObject({ type: "done", outcome: { text: "host-b serves." } });
 });
 
-test("keeps the error of an operation, also of one that throws at once", async () => {
+test("the list of runs keeps the error of an operation, also of one that throws at once", async () => {
   const all = runs();
   const { id } = all.start(wanted(), () => {
     throw new HotspareError("HS_USAGE", { reason: "no" });
@@ -40,7 +40,7 @@ test("keeps the error of an operation, also of one that throws at once", async (
   expect(all.find(id)?.end).toMatchObject({ type: "failed", error: { code: "HS_USAGE" } });
 });
 
-test("the same key never starts an operation twice, and refuses another one", async () => {
+test("the list of runs starts an operation once for each key, and refuses another operation under that key", async () => {
   const all = runs();
   let times = 0;
   const work = async (): Promise<Outcome> => done(`time ${(times += 1)}`);
@@ -51,7 +51,7 @@ test("the same key never starts an operation twice, and refuses another one", as
   expect(() => all.start(wanted("k", "b"), work)).toThrow("already used for another request");
 });
 
-test("forgets the oldest finished ones, never one that runs", async () => {
+test("the list of runs forgets the oldest finished operations, and never one that runs", async () => {
   const all = runs();
   const running = all.start(wanted(), () => new Promise<Outcome>(() => undefined));
   const old = all.start(wanted(), async () => done("old"));

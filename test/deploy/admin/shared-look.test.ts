@@ -5,7 +5,7 @@ import { HandClock } from "../../host/replica/hand-clock.ts";
 
 const [main, other] = [parsePoolId("main"), parsePoolId("other")];
 
-test("many people who look ask once a second for each pool, also while the primary is slow", async () => {
+test("a page that many people watch asks once a second for each pool, also while the primary is slow", async () => {
   const clock = new HandClock();
   const shared = new SharedLook<number>(clock);
   const answers: ((number: number) => void)[] = [];
@@ -25,7 +25,7 @@ test("many people who look ask once a second for each pool, also while the prima
   expect(answers.length).toBe(3);
 });
 
-test("a failure is told to all who asked, and forgotten after a second", async () => {
+test("a shared request gives its failure to all callers, and forgets it after a second", async () => {
   const clock = new HandClock();
   const shared = new SharedLook<number>(clock);
   const look = (ask: () => Promise<number>) => shared.at(main, ask);

@@ -10,7 +10,7 @@ test.each([
   ["old ones were deleted before a checkpoint", [7, 5], [1, 4, 6, 7, 8, 9], []],
   ["one is missing after the newest checkpoint", [7, 5], [1, 6, 7, 8, 10], [10]],
   ["the newest checkpoint is later than all records", [9, 5], [6, 7], []],
-])("in a journal that was copied while hosts wrote, %s", (_, checkpoints, slots, late) => {
+])("adopt judges a journal that was copied while hosts wrote: %s", (_, checkpoints, slots, late) => {
   const stateHash = "0".repeat(64) as Sha256;
   const files = { checkpoints: checkpoints.map((at) => ({ slot: slot(at), stateHash })), slots: slots.map(slot) };
   expect(lateSlots(files)).toEqual(late);

@@ -37,13 +37,13 @@ afterEach(() => nodes.stop());
 
 const failover = (...args: string[]) => nodes.run(["failover", ...args]);
 
-test("without it nobody is ordered, and the refusal names the command that would", async () => {
+test("failover without --accept-loss orders no host, and names the command that would", async () => {
   const shown = await failover("--yes");
   expect(shown.err).toContain("hotspare failover --pool main --accept-loss 4 --dry-run");
   expect(nodes.toldOf("promote")).toEqual([]);
 });
 
-test("a dry run says exactly what would be lost, and who may still have it", async () => {
+test("failover --accept-loss --dry-run says what would be lost, and which hosts may still have it", async () => {
   const { out } = await failover("--accept-loss", "4", "--dry-run");
   expect(out).toContain("LOST would be 3 commits, LSN 3 to 5 (slot 4 to 6)");
   expect(out).toContain("host-a did not answer");
@@ -51,7 +51,7 @@ test("a dry run says exactly what would be lost, and who may still have it", asy
   expect(nodes.toldOf("promote")).toEqual([]);
 });
 
-test("the order names the records, and its cause the commits: so history tells of them", async () => {
+test("failover --accept-loss names the records in its order and the commits in its cause, so that history shows them", async () => {
   const shown = await failover("--accept-loss", "4", "--reason", "host-a burned", "--yes", "--json");
   const loss = { from: 4, to: 6, commits: 3, firstLsn: 3, lastLsn: 5 };
   expect(JSON.parse(shown.out)).toMatchObject({ to: "host-b", loss });
@@ -59,10 +59,10 @@ test("the order names the records, and its cause the commits: so history tells o
   expect(nodes.toldOf("promote")).toMatchObject([{ to: "host-b", body: { cause, loss: { from: 4, to: 6 } } }]);
 });
 
-describe("refused, with nothing changed", () => {
+describe("failover --accept-loss refuses, and changes nothing,", () => {
   afterEach(() => expect(nodes.toldOf("promote")).toEqual([]));
 
-  test("whoever is asked says no", async () => {
+  test("if the operator says no", async () => {
     const shown = await nodes.run(["failover", "--accept-loss", "4"], async (question) => {
       expect(question).toContain("lose 3 commits");
       return "";
@@ -70,7 +70,7 @@ describe("refused, with nothing changed", () => {
     expect(shown.err).toContain("Nothing was changed.");
   });
 
-  test("somebody serves", async () => {
+  test("if a host serves", async () => {
     nodes.serve("host-c", 1);
     expect((await failover("--accept-loss", "4", "--yes")).err).toContain("nothing has to be given up");
   });
@@ -79,23 +79,23 @@ describe("refused, with nothing changed", () => {
     ["can take over", { slot: 6 }, "host-c has slot 6: it can take over"],
     ["still tries to apply it", { slot: 2, unfit: "restoring" }, "host-c may still apply it: restoring"],
     ["is stuck later", { slot: 4, alarm: "HS_POOL_STUCK: slot 5: x" }, "host-c has slot 4, and is stuck at 5"],
-  ])("another host %s", async (_, report, reason) => {
+  ])("if another host %s", async (_, report, reason) => {
     nodes.follow("host-c", report);
     expect((await failover("--accept-loss", "4", "--to", "host-b", "--yes")).err).toContain(reason);
   });
 
-  test("another record than the one at which hosts are stuck", async () => {
+  test("if hosts are stuck at another record", async () => {
     expect((await failover("--accept-loss", "3", "--yes")).err).toContain("HS_PROMOTE_REFUSED");
     expect((await failover("--accept-loss", "5", "--yes")).err).toContain("HS_PROMOTE_REFUSED");
     expect((await failover("--accept-loss", "all", "--yes")).code).toBe(64);
   });
 
-  test("there is a checkpoint beyond it", async () => {
+  test("if there is a checkpoint beyond the record", async () => {
     await vault.put(checkpointManifestName(POOL, slot(5), "a".repeat(64) as Sha256), Buffer.from("{}"));
     expect((await failover("--accept-loss", "4", "--yes")).err).toContain("there is a checkpoint at slot 5");
   });
 
-  test("a record is damaged or missing: that is what has to be mended", async () => {
+  test("if a record is damaged or missing, which needs a repair instead", async () => {
     await vault.remove(recordName(POOL, slot(5)));
     expect((await failover("--accept-loss", "4", "--yes")).err).toContain("HS_RECORD_MISSING");
     await vault.put(recordName(POOL, slot(5)), Buffer.from("no record"));

@@ -30,7 +30,7 @@ describe("a floating address", () => {
     expect(findings(view("proxy-1"), view("proxy-2")).map(({ level }) => level)).toEqual(["ok", "ok"]);
   });
 
-  it("that nobody has is an error", () => {
+  it("is an error if no proxy has it", () => {
     const [first] = findings(view("proxy-1", { holder: null }), view("proxy-2", { holder: null }));
     expect([first?.level, first?.text]).toEqual(["error", expect.stringContaining(`no proxy has ${IP}`)]);
   });
@@ -51,12 +51,12 @@ describe("a floating address", () => {
     expect(joined(view("proxy-1", silent), view("proxy-2", silent))[0]).toMatchObject({ holder: null, doubted: [] });
   });
 
-  it("has the holder that can have it, of two that claim it", () => {
+  it("belongs to the proxy that can have it, if two claim it", () => {
     const [address] = joined(view("proxy-1", { problem: "no" }), view("proxy-2", { holder: "proxy-2" }));
     expect(address).toMatchObject({ holder: "proxy-2", claimants: ["proxy-2"] });
   });
 
-  it("that two proxies have tells that they do not hear each other", () => {
+  it("shows that two proxies do not hear each other if both have it", () => {
     const [first] = findings(view("proxy-1"), view("proxy-2", { holder: "proxy-2" }));
     expect(first).toMatchObject({
       level: "warning",
@@ -65,23 +65,23 @@ describe("a floating address", () => {
     });
   });
 
-  it("that two proxies have is at no stranger, although each hears the machine of the other one", () => {
+  it("is blamed on no stranger if two proxies have it, although each hears the machine of the other one", () => {
     const rival = "02:00:00:00:00:01";
     const both = joined(view("proxy-1", { rival }), view("proxy-2", { holder: "proxy-2", rival }));
     expect(both).toMatchObject([{ claimants: ["proxy-1", "proxy-2"], rivals: [] }]);
   });
 
-  it("of which proxies see different holders tells the same", () => {
+  it("shows that proxies do not hear each other if they see different holders", () => {
     const [first] = findings(view("proxy-1"), view("proxy-2", { holder: null }));
     expect([first?.level, first?.mend]).toEqual(["warning", expect.stringContaining("allow UDP")]);
   });
 
-  it("that a machine could not take over names the machine and the reason", () => {
+  it("names the machine that could not take it over, with the reason", () => {
     const [first] = findings(view("proxy-1"), view("proxy-2", { problem: "this machine has no interface eth0" }));
     expect(first?.text).toBe(`the machine of proxy-2 could not take ${IP} over: this machine has no interface eth0`);
   });
 
-  it("that a machine outside the cluster uses, too, still has its holder", () => {
+  it("keeps its holder if a machine outside the cluster uses it, too", () => {
     const views = [view("proxy-1", { rival: "02:00:00:00:00:01" }), view("proxy-2")] as const;
     expect(joined(...views)).toMatchObject([{ holder: "proxy-1", claimants: ["proxy-1"], doubted: [], problems: [] }]);
     const [warning, holder] = findings(...views);
@@ -98,7 +98,7 @@ describe("a floating address", () => {
     ]);
   });
 
-  it("that a node of the cluster uses, too, names the node, and nobody removes it there", () => {
+  it("names a node of the cluster that uses it, too, and gives no advice to remove it there", () => {
     const [warning] = findings(view("proxy-1", { rival: "02:00:00:00:00:01", rivalProxy: "proxy-3" }), view("proxy-2"));
     expect(warning).toMatchObject({
       text: expect.stringContaining("the machine of proxy-3 uses it besides proxy-1"),

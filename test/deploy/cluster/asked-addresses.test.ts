@@ -58,16 +58,16 @@ afterEach(async () => {
   for (const server of servers.splice(0)) await new Promise((resolve) => void server.close(resolve));
 });
 
-it("a machine that could have it is known as such", async () => {
+it("a command learns from the proxy of another machine that it could have an address", async () => {
   expect(await asked(await gossipOf(TWO, {}))).toMatchObject([{ holder: ONE, able: [ONE, TWO], problems: [] }]);
 });
 
-it("a machine that cannot have it is named", async () => {
+it("a command names a machine that cannot have an address", async () => {
   const [address] = await asked(await gossipOf(TWO, { problem: "this machine has no interface eth0" }));
   expect(address).toMatchObject({ holder: ONE, able: [ONE], problems: [{ proxy: TWO }] });
 });
 
-it("a holder whose address another machine uses, too, stays the holder", async () => {
+it("a command keeps the holder of an address that another machine uses, too", async () => {
   const [known] = await asked(await gossipOf(TWO, {}));
   const unknown = { ...known!, holder: null, claimants: [], able: [ONE] };
   expect(await asked(await gossipOf(TWO, { holder: TWO, rival: "02:00:00:00:00:01" }), [unknown])).toMatchObject([
@@ -75,20 +75,20 @@ it("a holder whose address another machine uses, too, stays the holder", async (
   ]);
 });
 
-it("a second holder is named", async () => {
+it("a command names a second holder of an address", async () => {
   expect(await asked(await gossipOf(TWO, { holder: TWO }))).toMatchObject([
     { holder: ONE, claimants: [ONE, TWO], doubted: [TWO] },
   ]);
 });
 
-it("the holder is known on a machine without a proxy, too", async () => {
+it("a command learns the holder of an address on a machine without a proxy, too", async () => {
   expect(await asked(await gossipOf(TWO, {}), [])).toMatchObject([{ ip: IP, holder: ONE, able: [ONE, TWO] }]);
 });
 
-it("an address is there although no proxy answers", () => {
+it("a command lists an address although no proxy answers", () => {
   expect(withAnswers([], [{ ip: IP, on: "eth0", pool: null }], [])).toMatchObject([{ ip: IP, holder: null, able: [] }]);
 });
 
-it("a proxy that answers in place of another one says nothing", async () => {
+it("a command ignores a proxy that answers in place of another one", async () => {
   expect(await asked(await gossipOf(parseNodeId("proxy-3"), {}))).toMatchObject([{ able: [ONE], problems: [] }]);
 });

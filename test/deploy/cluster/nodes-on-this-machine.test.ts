@@ -39,7 +39,7 @@ describe("the nodes of this machine", () => {
     expect([...(await nodesOnThisMachine(config(host, proxy), machine))]).toEqual(own ? ["host-a"] : []);
   });
 
-  test("a proxy whose admin address is on loopback is not therefore here", async () => {
+  test("do not include a proxy only because its admin address is on loopback", async () => {
     const host = 'listen: "10.0.0.12:1", control: "10.0.0.12:2"';
     expect([...(await nodesOnThisMachine(config(host, 'advertise: "10.0.0.12:8080"'), machine))]).toEqual([]);
     expect([...(await nodesOnThisMachine(config(host, 'advertise: "10.0.0.11:8080"'), machine))]).toEqual(["proxy-1"]);

@@ -70,7 +70,7 @@ afterEach(async () => {
   for (const server of nodes) await server.close();
 });
 
-it("that run with the file: all alike, and the secret is in no answer", async () => {
+it("config diff calls nodes that run with the file alike, and no answer contains the secret", async () => {
   await cluster();
   const { code, out } = await diff();
   expect([code, out]).toEqual([0, "host-a: same as the file\nproxy-1: same as the file"]);
@@ -79,7 +79,7 @@ it("that run with the file: all alike, and the secret is in no answer", async ()
   ).not.toContain(SECRET);
 });
 
-it("that only wait for a restart make no copy the odd one", async () => {
+it("config diff calls no copy odd if nodes only wait for a restart", async () => {
   await cluster();
   const before = { config: parseConfigText(text, file, {}), pendingRestart: ["rejoin"] };
   standings = { "host-a": before, "proxy-1": before };
@@ -89,7 +89,7 @@ it("that only wait for a restart make no copy the odd one", async () => {
   expect(err).toContain("(they wait for a restart). To do: restart host-a, proxy-1 (");
 });
 
-it("that run with another one are named, key by key, with what waits for a restart and what is wrong with their file", async () => {
+it("config diff names nodes that run with another file, key by key, with pending restarts and errors of their file", async () => {
   await cluster();
   const other = text.replace("250ms", "500ms").replace("./data", "/elsewhere").replace("./notes", "/mnt/notes");
   standings["host-a"] = {
@@ -121,7 +121,7 @@ it("that run with another one are named, key by key, with what waits for a resta
   });
 });
 
-it("that do not know a host at all say so in one line, and one that does not run is named", async () => {
+it("config diff says in one line that a node lacks a host, and names a node that does not run", async () => {
   await cluster(HOST_B);
   const without = text.replace(HOST_B, "");
   standings["host-a"] = { config: parseConfigText(without, file, {}) };
@@ -131,14 +131,14 @@ it("that do not know a host at all say so in one line, and one that does not run
   expect(out).toMatch(/^host-b: no configuration: 127\.0\.0\.1:9: refused/m);
 });
 
-it("of which one cannot be asked and the others are alike: nobody knows", async () => {
+it("config diff gives no verdict if one node cannot be asked and the others are alike", async () => {
   await cluster(HOST_B);
   const { code, err } = await diff();
   expect(code).toBe(69);
   expect(err).toContain("HS_UNREACHABLE");
 });
 
-it("of an older version cannot say", async () => {
+it("config diff says that nodes of an older version cannot be compared", async () => {
   await cluster("", true);
   const { code, out } = await diff();
   expect([code, out]).toEqual([69, expect.stringContaining("its version does not report its configuration")]);

@@ -15,7 +15,7 @@ it.each([
   ["hosts[host-b].candidate", "false", "mode: primary }", "mode: primary, candidate: false }", "live"],
   ["proxies[proxy-1].trust", "[10.0.0.0/8]", '"127.0.0.1:8090" }', '"127.0.0.1:8090", trust: [ 10.0.0.0/8 ] }', "live"],
   ["hosts[host-a].control", "127.0.0.1:7109", '"127.0.0.1:7101"', '"127.0.0.1:7109"', "restart of that node"],
-])("sets %s and leaves all else as it was written", async (key, value, from, to, reach) => {
+])("config set changes %s and leaves all else as it was written", async (key, value, from, to, reach) => {
   const { code, out } = await set(key, value);
   expect([code, out]).toEqual([0, expect.stringContaining(reach)]);
   expect(now().replaceAll(/\s+/g, " ")).toBe(TEXT.replace(from, to).replaceAll(/\s+/g, " "));
@@ -28,7 +28,7 @@ it.each([
   ["hosts[host-z].candidate", "false", 64, "hosts[host-z]"],
   ["proxies[0].accessLog", "true", 64, "it has proxies[proxy-1]"],
   ["health.interval", "{", 64, "not a value"],
-])("refuses %s %s, and the file stays as it is", async (key, value, exit, reason) => {
+])("config set refuses %s %s, and the file stays as it is", async (key, value, exit, reason) => {
   const { code, err } = await set(key, value);
   expect([code, err]).toEqual([exit, expect.stringContaining(reason)]);
   expect(now()).toBe(TEXT);

@@ -51,7 +51,7 @@ beforeAll(async () => {
 });
 afterAll(() => members.close());
 
-test("a file that begins an empty pool in the place of one with data", async () => {
+test("config check warns of a file that begins an empty pool in the place of one with data", async () => {
   const { code, err } = await check("ordres");
   expect([code, err]).toEqual([
     0,
@@ -60,12 +60,12 @@ test("a file that begins an empty pool in the place of one with data", async () 
   expect(await check("orders")).toMatchObject({ code: 0, err: "" });
 });
 
-test("a file whose members do not answer is still valid", async () => {
+test("config check accepts a file whose members do not answer", async () => {
   for (const id of members.ids) await members.stop(id);
   expect(await check("ordres")).toMatchObject({ code: 0, err: "" });
 });
 
-test("a file whose secret this machine does not have is valid, but no node can start here", async () => {
+test("config check accepts a file whose secret this machine lacks, and says that no node can start here", async () => {
   const file = fileWith("orders");
   const text = readFileSync(file, "utf8");
   writeFileSync(

@@ -10,7 +10,7 @@ const step = (file: readonly FileKey[], nodes: readonly NodeKeys[], begun = true
 const waits = (...reasons: readonly string[]) => ({ type: "wait", reasons });
 
 describe("the next step of a rotation", () => {
-  it("is to append a key, if none has begun; whoever is down reads the file when it starts", () => {
+  it("is to append a key if none has begun, although a node is down, which reads the file when it starts", () => {
     expect(step([key("A")], [node("x", "A"), down("y")], false)).toEqual({ type: "append" });
     expect(step([key("A"), key("B")], [node("x", "A", "B"), node("y", "A")], false)).toEqual({ type: "append" });
   });

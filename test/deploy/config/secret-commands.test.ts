@@ -65,7 +65,7 @@ describe("secret show", () => {
     expect(out).not.toContain(FIRST.slice(0, 20));
   });
 
-  it("says of whom nothing is known", async () => {
+  it("names the nodes whose keys are unknown", async () => {
     const { out } = await hotspare(["secret", "show", "--json", "--config", clusterAt(1)]);
     expect(JSON.parse(out)).toMatchObject({
       keys: [{ id: ID, use: "signs", nodes: [] }],

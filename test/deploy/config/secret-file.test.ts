@@ -59,7 +59,7 @@ describe("the file of the secret", () => {
     expect([statSync(file).uid, statSync(file).gid]).toEqual([statSync(folder).uid, statSync(folder).gid]);
   });
 
-  it("is not touched if it is not as it was looked at", async () => {
+  it("is not touched if it has changed since it was read", async () => {
     const before = keysInFile(file);
     await edit({ type: "append" });
     const [there] = [lines()];
@@ -68,7 +68,7 @@ describe("the file of the secret", () => {
     expect(lines()).toEqual(there);
   });
 
-  it("is changed by one of many at once", async () => {
+  it("is changed by only one of many commands that run at once", async () => {
     const before = keysInFile(file);
     const many = Array.from({ length: 4 }, () =>
       codeOf(editSecretFile(file, { before, step: { type: "append" }, random: chance })),

@@ -18,7 +18,7 @@ it.each([
   ["10.0.0.100/24", "eth7", ["eth0"]],
   ["fd00:77::100/64", "eth1", ["eth0"]],
   ["203.0.113.5/24", "eth1", []],
-] as const)("%s on %s could be better on %j", (ip, on, better) =>
+] as const)("the doctor finds for %s on %s these better interfaces: %j", (ip, on, better) =>
   expect(betterInterfaces(ip, on, OWN)).toEqual(better),
 );
 
@@ -35,4 +35,5 @@ it("the doctor names the interface, on a machine with a proxy", () => {
   expect(found(["host-a"])).toEqual([]);
 });
 
-it("this machine has addresses", () => expect(ownAddresses().map(({ on }) => on)).toContain("lo"));
+it("the addresses of this machine include that of loopback", () =>
+  expect(ownAddresses().map(({ on }) => on)).toContain("lo"));

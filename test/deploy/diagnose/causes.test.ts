@@ -186,7 +186,7 @@ describe("the only error is the cause, with its cure, if", () => {
   });
 });
 
-test("where each host lacks something else, the first cure is enough for one that can take over", () => {
+test("the doctor's first cure gives a host that can take over, if each host lacks something else", () => {
   const [a, b] = hostsWith({});
   const hosts = [
     { ...a!, report: report({ host: "host-a" }, { unfit: "an older schema" }) },

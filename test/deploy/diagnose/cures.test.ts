@@ -348,12 +348,12 @@ describeWith(["faketime"], "the doctor's first advice helps when a clock is wron
     clocks?.remove();
   });
 
-  test("that of host-b is so slow that certificates are not valid yet by it", async () => {
+  test("the clock of host-b is so slow that certificates are not valid yet by it", async () => {
     clocks?.move("host-b", -7200);
     await follow("host-a", /^the certificate of this machine is not valid yet by the clock of host-b/);
   });
 
-  test("that of proxy-2 is a day ahead", async () => {
+  test("the clock of proxy-2 is a day ahead", async () => {
     clocks?.move("proxy-2", 86_400);
     await follow("host-a", /^the clocks of proxy-2 and this machine differ/);
   });

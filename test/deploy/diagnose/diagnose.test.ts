@@ -757,7 +757,7 @@ test("a proxy that is stopped by a signal is one finding, and no other process i
   expect(found.map(({ text }) => text)).toEqual([expect.stringContaining("its process is stopped, hangs")]);
 });
 
-describe("finds", () => {
+describe("the doctor finds", () => {
   test.each(rows.map(([what, ...row]) => ({ what, row })))(
     "$what",
     ({ row: [spoiled, level, text, stays = false] }) => {
@@ -784,13 +784,13 @@ test("a key that is too short is named alone, with what helps: nodes are not bla
   ]);
 });
 
-describe("who was taken out by an operator", () => {
+describe("a node that an operator took out", () => {
   const outside = (node: string) => ({
     ...NO_DECISIONS,
     offline: [{ node, by: "ann", atMs: well.wallMs - 1000, reason: "disks", last: false }],
   });
 
-  test("is no error though it does not answer: its machine may be off", () => {
+  test("is no error although it does not answer, because its machine may be off", () => {
     const host = withStandby({
       report: null,
       clock: null,
@@ -816,14 +816,14 @@ describe("who was taken out by an operator", () => {
     }
   });
 
-  test("cannot take over, and it is said how that is mended", () => {
+  test("cannot take over, and the doctor says how to change that", () => {
     const [nobody] = found(facts({ decisions: outside("host-b") }));
     expect(nobody).toMatchObject({ level: "error", text: expect.stringMatching(/no host could take it over/) });
     expect(nobody?.mend).toContain("node online");
   });
 });
 
-describe("a pool that operators want otherwise", () => {
+describe("a pool that operators exported or gave to one host", () => {
   const pools = { added: [], exported: [], alone: [], forgotten: [] };
   const by = { pool: "main", by: "ann", atMs: well.wallMs - 1000, reason: "it moves" };
   const unserved = { ...status, pools: [{ ...status.pools[0]!, state: "exported", primary: null }] };
@@ -856,7 +856,7 @@ test("a standby that has not opened the pool yet is starting, and one that was t
   expect(textsOf("taken offline by ann: disks")).not.toContain("it is starting");
 });
 
-test("errors come first, and a name from elsewhere cannot move the cursor", () => {
+test("the doctor prints errors first, and a name from elsewhere cannot move the cursor", () => {
   const spoiled = facts({
     hosts: [primary, { ...standby, report: null, refusal: { cause: "silent", reason: "\u001B[2Jgone" } }],
   });

@@ -42,7 +42,7 @@ beforeAll(async () => {
 
 afterAll(() => nodes.end());
 
-test("nothing is wrong with a cluster that is well", async () => {
+test("the doctor finds nothing wrong with a healthy cluster", async () => {
   let last: unknown;
   // A new standby may still be catching up.
   await until(async () => (last = await doctor()) && (last as { code: number }).code === 0, {
@@ -77,7 +77,7 @@ test("the forecast names the host that then takes over, and events tell of it", 
   await until(async () => (await nodes.report(before))?.role === "standby", { everyMs: 100 });
 });
 
-test("another copy of the file, a foreign vault and an open secret are found, with exit code 78", async () => {
+test("the doctor finds another copy of the file, a foreign vault and an open secret, and ends with 78", async () => {
   const differing = await doctor(copyWith("other.yaml", /$/, "takeover: { timeout: 9s }\n"));
   expect(differing.code).toBe(78);
   expect(differing.errors.map(({ text }) => text)).toEqual([
@@ -100,7 +100,7 @@ test("another copy of the file, a foreign vault and an open secret are found, wi
   );
 });
 
-test("a host of another node's address is told by name", async () => {
+test("the doctor names a host that answers at the address of another node", async () => {
   const [a, b] = ["host-a", "host-b"].map((id) => String(nodes.hosts.get(id)?.control));
   const swapped = readFileSync(nodes.config, "utf8")
     .replace(`:${a}"`, ':x"')

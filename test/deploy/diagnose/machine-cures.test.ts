@@ -68,14 +68,14 @@ describe.skipIf(!isRoot)("the doctor's first advice helps when the data folder o
   });
   afterAll(() => nodes.end());
 
-  test("while it runs", async () => {
+  test("while the host runs", async () => {
     chown();
     await follow(cause);
     await content();
     expect(nodes.unexpectedEnds).toEqual([]);
   });
 
-  test("and it was restarted: it ends so that a supervisor starts it again", async () => {
+  test("and the host was restarted, which ends so that a supervisor starts it again", async () => {
     await nodes.signal("host-b", "SIGKILL");
     chown();
     nodes.start("host-b");
@@ -90,7 +90,7 @@ describe.skipIf(!isRoot)("the doctor's first advice helps when the data folder o
     await content();
   });
 
-  test("and its secret, too: a host that starts waits until it may read it", async () => {
+  test("with its secret, so that a host that starts waits until it may read it", async () => {
     const secret = join(nodes.folder, "cluster.key");
     await nodes.signal("host-b", "SIGKILL");
     execFileSync("chown", ["root:root", secret]);
@@ -100,7 +100,7 @@ describe.skipIf(!isRoot)("the doctor's first advice helps when the data folder o
     await content();
   });
 
-  test("and so was the vault", async () => {
+  test("with the vault", async () => {
     execFileSync("chown", ["-R", "root:root", join(nodes.folder, "vault")]);
     const advice = await cureOf(/^host-a, host-b cannot write to the vault: .* belongs to root \(0\) /);
     const [, command = ""] = /^run (chown -R \d+:\d+ \S+\/vault); they go on by themselves then$/.exec(advice) ?? [];
@@ -118,7 +118,7 @@ describe("the doctor's first advice helps when a process of this machine was sto
   });
   afterAll(() => nodes.end());
 
-  test.skipIf(process.platform !== "linux")("the host", async () => {
+  test.skipIf(process.platform !== "linux")("and it is that of a host", async () => {
     await nodes.signal("host-b", "SIGSTOP");
     const advice = await cureOf(/^host-b accepts connections at .* and does not answer: its process \d+ is stopped$/);
     const [, command = ""] = /^continue it with (kill -CONT \d+)\. /.exec(advice) ?? [];
@@ -156,7 +156,7 @@ describe.skipIf(noLan !== null)("the doctor's first advice helps when the cable 
     lan.remove();
   });
 
-  test("that of host-b, asked there", async () => {
+  test("and the doctor runs on that machine", async () => {
     lan.cut("m2");
     const advice = await cureOf(/^nothing outside this machine answers \(198\.18\.77\.1, 198\.18\.77\.3\): /);
     expect(advice).toMatch(/^repair the network of this machine: its link, /);

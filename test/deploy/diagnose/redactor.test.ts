@@ -6,7 +6,7 @@ const other = Buffer.from(Array.from({ length: 32 }, (_, at) => at * 5 + 201));
 const redactor = new Redactor([key]);
 const hash = "ab".repeat(32);
 
-describe("takes out", () => {
+describe("the redactor removes", () => {
   test.each([
     ["a key in hex", `x${key.toString("hex")}y`, key.toString("hex")],
     ["a key in large letters", key.toString("hex").toUpperCase(), key.toString("hex").toUpperCase()],
@@ -23,7 +23,11 @@ describe("takes out", () => {
     ["a password in JSON", '{"db_password":"hunter2"}', "hunter2"],
     ["a token in a query", "/x?token=hunter2&y=1", "hunter2"],
     ["a key of a webhook", "cannot use whsec_c2hvcnRlcg here", "c2hvcnRlcg"],
-    ["what an invitation prints", `join hs1.shop.host-a.${other.toString("base64url")}`, other.toString("base64url")],
+    [
+      "the token that an invitation prints",
+      `join hs1.shop.host-a.${other.toString("base64url")}`,
+      other.toString("base64url"),
+    ],
     ["a private key", "-----BEGIN EC PRIVATE KEY-----\nMHcCAQEE\n-----END EC PRIVATE KEY-----", "MHcCAQEE"],
     ["a private key that is cut off", "-----BEGIN PRIVATE KEY-----\nMHcCAQEE", "MHcCAQEE"],
   ])("%s", (_, text, secret) => {
@@ -33,7 +37,7 @@ describe("takes out", () => {
   });
 });
 
-test("reads a text once, whatever is in it", () => {
+test("the redactor reads a text once, whatever is in it", () => {
   // Each of these once took quadratic time. Now a hundred times the text takes only a moment.
   for (const part of ["a-", '"cookie":[', "password", "://", "hs1.a"]) {
     expect(redactor.redact(part.repeat(2_000_000 / part.length)).length).toBeGreaterThan(0);
@@ -47,6 +51,6 @@ test.each([
   `{"keys":["1f0c9a2b7d3e4f58"]}`,
   `{"id":"6f0cb1a2fd4a0e1c5f1a38f0a7a3c2d1","file":"/var/lib/hotspare/very/long/path/that/is/no/key/at/all/cluster.key"}`,
   "hotspare_slot 1077\nGET /spaces/shop 200",
-])("leaves what is no secret: %s", (text) => {
+])("the redactor leaves what is no secret: %s", (text) => {
   expect(redactor.redact(text)).toBe(text);
 });

@@ -33,7 +33,7 @@ function renamed(more: Partial<(typeof seen.pools)[number]>, lost = ORDERS): Doc
 test.each([
   ["has begun", {}],
   ["has nothing yet", { beganMs: null, checkpointMs: null, recordsSince: 0 }],
-])("comes first while the empty pool that %s is being taken over", (_, more) => {
+])("the doctor names a renamed pool first while the empty pool that %s is being taken over", (_, more) => {
   const [first, second] = diagnose(renamed(more));
   expect(first).toMatchObject({
     level: "error",
@@ -44,7 +44,7 @@ test.each([
   expect(second?.text).toMatch(/^pool main is being taken over/);
 });
 
-test("nobody is told to move a folder out of a vault that is none", () => {
+test("the doctor gives no advice to move a folder out of a vault that has no folders", () => {
   for (const [lost, newer] of [
     [ORDERS, "main"],
     [ORDERS, null],
@@ -60,7 +60,7 @@ test("nobody is told to move a folder out of a vault that is none", () => {
   expect(left).toMatchObject({ level: "ok", mend: null });
 });
 
-test("the line that serves the old pool beside the new one is valid", () => {
+test("the doctor proposes a valid line that serves the old pool beside the new one", () => {
   const advice = unconfiguredAdvice(ORDERS, null, "/vault", "/srv/my shop/app.ts");
   const [, line = ""] = /add the line `(.*)` to every copy/.exec(advice) ?? [];
   const text = `cluster: demo

@@ -477,7 +477,7 @@ describe("status", () => {
     expect((await shown(body("host-1", "primary", late)))[1]).toContain(" serving ");
   });
 
-  test("says since when and why a standby cannot write to the vault, whoever says so", async () => {
+  test("says since when and why a standby cannot write to the vault, by the report of a proxy or a host", async () => {
     const body = (host: string, role: string, vault: object) => ({
       host,
       version: "0.1.0",
@@ -498,7 +498,7 @@ describe("status", () => {
     }
   });
 
-  test("is no success while the primary refuses writes, whoever says so", async () => {
+  test("fails while the primary refuses writes, by the report of a proxy or a host", async () => {
     const trouble = "host-1 refuses writes: HS_VAULT_FULL: 0 bytes are free";
     const pool = { pool: "main", role: "primary", serving: true, epoch: 1, slot: 9, lagMs: 0, alarm: null };
     const pools = [{ ...pool, writesRefused: "HS_VAULT_FULL: 0 bytes are free" }];
@@ -518,7 +518,7 @@ describe("status", () => {
     expect((await status(configOf([await nobody()], [host]))).out).toMatch(/^renamed +waiting/m);
   });
 
-  test("is no success while the program of a pool does not start, whoever says so", async () => {
+  test("fails while the program of a pool does not start, by the report of a proxy or a host", async () => {
     const workerProblem = "there is no folder /data. Create it";
     const serving = { pool: "main", role: "primary", serving: true, epoch: 1, slot: 9, lagMs: 0, alarm: null };
     const pools = [{ ...serving, program: { state: "starts", forMs: 0 }, workerProblem }];
@@ -586,7 +586,7 @@ describe("checkpoint", () => {
   // The command also asks hosts for pools that are not in the file.
   beforeAll(() => writeFileSync(join(folder, "cluster.key"), `${"5a".repeat(32)}\n`, { mode: 0o600 }));
 
-  test("where no host serves says what each of them answered", async () => {
+  test("shows the answer of each host if none serves", async () => {
     const standby = await listener({ "/primary": { host: "host-1", reason: "pool main: it is standby" } }, 503);
     const file = configOf([], [standby, await nobody()]);
     const { code, err } = await hotspare(["checkpoint", "--config", file]);
@@ -597,7 +597,7 @@ describe("checkpoint", () => {
   test.each([
     [["--host", "host-x"], "has no host host-x; it has host-1"],
     [["--pool", "other"], "has no pool other; it has main"],
-  ])("%j is misuse that names what there is", async (args, text) => {
+  ])("rejects %j as misuse, and names the valid choices", async (args, text) => {
     const { code, err } = await hotspare(["checkpoint", "--config", configOf([], [1]), ...args]);
     expect([code, err]).toEqual([64, expect.stringContaining(text)]);
   });

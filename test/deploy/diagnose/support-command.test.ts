@@ -72,7 +72,7 @@ afterAll(async () => {
 const support = (...args: string[]): Promise<Shown> =>
   hotspare(["support", "--config", file, ...args], { clock: systemClock, env: process.env });
 
-test("no secret is in it, whoever told it; what could not be collected says so", async () => {
+test("the support bundle contains no secret from any source, and names what could not be collected", async () => {
   const to = join(folder, "bundle");
   const { code, out } = await support("--to", to);
   expect([code, out]).toEqual([0, expect.stringContaining("Read it before you send it")]);
@@ -91,7 +91,7 @@ test("no secret is in it, whoever told it; what could not be collected says so",
   expect(statSync(to).mode & 0o077).toBe(0);
 });
 
-test("an archive has the same files, is its owner's alone, and replaces nothing", async () => {
+test("the support archive has the same files as the folder, is private to its owner, and replaces nothing", async () => {
   const to = join(folder, "bundle.tgz");
   const other = join(folder, "other-logs");
   mkdirSync(other);
@@ -107,7 +107,7 @@ test("an archive has the same files, is its owner's alone, and replaces nothing"
   expect(globSync("fresh*", { cwd: folder })).toEqual(["fresh.tar.gz"]);
 });
 
-test("a place that cannot be written, and logs that are not there, are errors", async () => {
+test("support fails for a place that cannot be written, and for logs that are missing", async () => {
   expect(await support("--to", "/proc/none/bundle")).toMatchObject({
     code: 73,
     err: expect.stringContaining("HS_OUTPUT_UNWRITABLE"),

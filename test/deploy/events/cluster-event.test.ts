@@ -12,7 +12,7 @@ const event = (more: Partial<ClusterEvent>): ClusterEvent => ({
   ...more,
 });
 
-test("what several proxies see is told once; again when it happens again", () => {
+test("the list of events has an event once although several proxies see it, and again when it happens again", () => {
   const once = new EventDedup();
   expect(once.isNew(event({}))).toBe(true);
   expect(once.isNew(event({ by: "proxy-2", atMs: 40 }))).toBe(false);
@@ -20,13 +20,13 @@ test("what several proxies see is told once; again when it happens again", () =>
   expect(once.isNew(event({ by: "proxy-2", atMs: 60_000 }))).toBe(true);
 });
 
-test("what operators do twice is told twice", () => {
+test("the list of events has an operation twice that operators did twice", () => {
   const once = new EventDedup();
   const done = event({ source: "operators", by: "ann" });
   expect([once.isNew(done), once.isNew({ ...done, by: "bob" })]).toEqual([true, true]);
 });
 
-test("a name from a shared file cannot move the cursor", () => {
+test("the text of an event cannot move the cursor by a name from a shared file", () => {
   expect(eventLine(event({ by: "a\u001B[2J" }), false)).not.toContain("\u001B");
   expect(eventLine(event({ text: null }), false)).toBeNull();
 });

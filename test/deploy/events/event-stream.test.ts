@@ -3,7 +3,7 @@ import { EventStream } from "../../../deploy/cli/events/event-stream.ts";
 
 const event = (id: number, data: string): string => `id: ${id}\nevent: pool\ndata: ${data}\n\n`;
 
-test("events that come in pieces are given whole, and the last number is kept", () => {
+test("the event stream joins events that come in pieces, and keeps the last number", () => {
   const heard: string[] = [];
   const stream = new EventStream(3, (data) => heard.push(data));
   const text = `retry: 1000\n\n${event(4, '{"a":"b: c"}')}${event(5, "{}")}id: 6\nda`;
@@ -11,7 +11,7 @@ test("events that come in pieces are given whole, and the last number is kept", 
   expect([heard, stream.lastNumber]).toEqual([['{"a":"b: c"}', "{}"], 5]);
 });
 
-test("what a lost connection broke off is not continued by the next one", () => {
+test("the event stream drops an event that a lost connection broke off", () => {
   const heard: string[] = [];
   const stream = new EventStream(0, (data) => heard.push(data));
   stream.add('id: 1\ndata: {"half":');
@@ -20,7 +20,7 @@ test("what a lost connection broke off is not continued by the next one", () => 
   expect(heard).toEqual(["{}"]);
 });
 
-test("an event without end does not fill the memory", () => {
+test("the event stream does not fill the memory with an event without end", () => {
   const heard: string[] = [];
   const stream = new EventStream(0, (data) => heard.push(data));
   stream.add(`data: ${"x".repeat(2 * 1024 * 1024)}`);

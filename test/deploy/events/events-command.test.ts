@@ -64,7 +64,7 @@ afterEach(async () => {
   }
 });
 
-test("what two proxies saw is one line of time, and who was not heard is named at the end", async () => {
+test("events merges what two proxies saw in the order of time, and names silent nodes at the end", async () => {
   await configure([await proxy("proxy-1"), await proxy("proxy-2")]);
   const { code, out } = await events();
   expect(code).toBe(0);
@@ -75,7 +75,7 @@ test("what two proxies saw is one line of time, and who was not heard is named a
   ]);
 });
 
-test("people learn when a host could not write to the vault, and that it can again", async () => {
+test("events shows when a host could not write to the vault, and that it can again", async () => {
   const [atMs, type, host] = [1_700_000_000_000, "vault", "host-a"];
   const outage = [
     { number: 7, atMs, type, host, writes: false },
@@ -88,7 +88,7 @@ test("people learn when a host could not write to the vault, and that it can aga
   ]);
 });
 
-test("programs get all that each of them said, one object a line", async () => {
+test("events --json prints what each proxy said, one object a line", async () => {
   await configure([await proxy("proxy-1"), await proxy("proxy-2")]);
   const lines = (await events("--json")).out.split("\n").map((line) => JSON.parse(line) as object);
   expect(lines.filter((line) => "atMs" in line)).toHaveLength(4);
@@ -98,7 +98,7 @@ test("programs get all that each of them said, one object a line", async () => {
   expect(lines.at(-1)).toMatchObject({ silent: { source: "operators" } });
 });
 
-test("old ones are left out, and the newest are shown where there are too many", async () => {
+test("events leaves out old events, and shows the newest if there are too many", async () => {
   await configure([await proxy("proxy-1")]);
   expect((await events("--since", "1h")).out).not.toContain("host-a is down");
   const { out } = await events("--limit", "1");
@@ -112,12 +112,12 @@ test("old ones are left out, and the newest are shown where there are too many",
     expect(await events(...wrong)).toMatchObject({ code: 64 });
 });
 
-test("a proxy of another machine, at whose admin address another one answers, is not taken for it", async () => {
+test("events does not take another proxy at the same admin address for that of another machine", async () => {
   await configure([await proxy("proxy-1"), await proxy("proxy-1")]);
   expect((await events()).out).toContain("it is proxy-1 of cluster demo");
 });
 
-test("the sources that are there are enough; without any it is an error that names them all", async () => {
+test("events works with the sources that answer, and without any fails with the names of all", async () => {
   await configure([await proxy("proxy-1", "other")]);
   expect(await events()).toMatchObject({ code: 0, out: expect.stringContaining("it is proxy-1 of cluster other") });
   writeFileSync(file, readFileSync(file, "utf8").replace("./vault", "./elsewhere"));
@@ -129,7 +129,7 @@ test("the sources that are there are enough; without any it is an error that nam
   expect(await events("--follow")).toMatchObject({ code: 69 });
 });
 
-test("--follow goes on from where it was, over a lost connection, until it is stopped", async () => {
+test("events --follow continues after a lost connection from where it was, until it is stopped", async () => {
   await configure([await proxy("proxy-1")]);
   const following = events("--follow");
   await until(() => streams.length === 1);

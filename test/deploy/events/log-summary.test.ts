@@ -207,7 +207,7 @@ const told: [string, string, string, string][] = [
   ],
 ];
 
-test.each(told)("a log tells %s", (_, text, kind, sentence) => {
+test.each(told)("the summary of a log shows %s", (_, text, kind, sentence) => {
   expect(summarizeLine(text, "host-b")).toMatchObject({ kind, text: sentence });
 });
 
@@ -219,16 +219,16 @@ test.each([
   ["a warning of Node", "(node:1) ExperimentalWarning: SQLite is an experimental feature"],
   ["where to report", "hotspare: internal error. Please report it"],
   ["JSON that is no log line", "null"],
-])("%s is no news", (_, text) => {
+])("the summary of a log leaves out %s", (_, text) => {
   expect(summarizeLine(text, "host-b")).toBeNull();
 });
 
-test("a log line cannot move the cursor, nor pass for a sentence by the name of what every object has", () => {
+test("the summary of a log line cannot move the cursor, and takes no name from the prototype of objects for a sentence", () => {
   expect(summarizeLine(line({ level: 40, msg: "a\u001B[2Jb" }), "host-b")).toMatchObject({ text: "host-b: a [2Jb" });
   expect(summarizeLine(line({ msg: "constructor", event: "toString" }), "host-b")).toBeNull();
 });
 
-test("a line whose fields are not what they should be is told without them", () => {
+test("the summary of a log line leaves out fields of a wrong type", () => {
   expect(summarizeLine(line({ msg: "serving", epoch: null, reason: {}, phasesMs: 7 }), "host-b")).toMatchObject({
     kind: "serving",
   });

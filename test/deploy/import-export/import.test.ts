@@ -396,7 +396,7 @@ describe("hotspare import refuses", () => {
     expect(records()).toEqual([]);
   });
 
-  it("what is left out by --without is not refused", async () => {
+  it("no table that --without leaves out", async () => {
     makeFile(
       source,
       `${loose}; create table u (id integer primary key); create virtual table f using fts5 (a); insert into t values ('a', 1)`,
@@ -406,7 +406,7 @@ describe("hotspare import refuses", () => {
     expect((await importFile("--without", "v", "--dry-run")).err).toContain("it has no table v to leave out");
   });
 
-  it("what is left out by --without is not reported as a problem, nor as missing in the file", async () => {
+  it("nothing that --without leaves out, and reports it neither as a problem nor as missing in the file", async () => {
     makeFile(source, `${loose}; create table tag (name text); insert into t values ('a', 1)`);
     makeApp(app, [
       { id: "t", sql: strict },
@@ -442,7 +442,7 @@ describe("hotspare import refuses", () => {
     expect(code).toBe(69);
   });
 
-  it("a host that runs", async () => {
+  it("to work while a host runs", async () => {
     makeFile(source, loose);
     makeApp(app, [{ id: "t", sql: strict }]);
     const unlock = lockDataFolder(pool.path("data/host-a"));

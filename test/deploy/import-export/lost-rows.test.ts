@@ -98,11 +98,11 @@ test.each([
     "select t from f where f match 'word'",
     ["one word"],
   ],
-])("%s", (_, before, mistake, select, expected) => {
+])("undo compares the rows of past and present: %s", (_, before, mistake, select, expected) => {
   expect(undo(before, mistake, select).rows).toEqual(expected);
 });
 
-test("a key that a newer row has counts as a change, which only --changed undoes", () => {
+test("undo counts a key that a newer row has as a change, which only --changed undoes", () => {
   const mistake = "delete from o; insert into o values (1, 'new')";
   const careful = undo(ORDERS, mistake, "select t from o order by id");
   expect(careful).toMatchObject({ lost: [{ deleted: 2, changed: 1 }], back: 2, rows: ["new", "b", "c"] });

@@ -20,14 +20,14 @@ test.each([
   ["years behind", term(2, "2019-01-01T00:00", "2019-01-01T00:30"), "2026-12-22T11:10", 3, ["host-2"]],
   // Not after what the person wants back, although later commits are lost from the copy.
   ["years ahead", term(2, "2035-01-01T00:00", "2035-01-01T00:30"), "2026-12-22T11:10", 2, ["host-2", "host-3"]],
-])("with a clock that was %s the first term with a later record counts", (_, middle, time, epoch, wrong) => {
+])("restore --at takes the first term with a later record if a clock was %s", (_, middle, time, epoch, wrong) => {
   const terms = [first, middle, last];
   expect(termAfter(terms, at(time))?.epoch).toBe(epoch);
   const told = wrongClocks(terms, at("2026-12-22T12:00"));
   expect(told.map((text) => text.slice(0, "host-1".length))).toEqual(wrong);
 });
 
-test("a clock that is ahead of the present one is wrong, too", () => {
+test("restore --at also names a clock that is ahead of the present one as wrong", () => {
   expect(wrongClocks([first], at("2026-12-22T09:00"))).toEqual([
     "host-1 began to serve at 2026-12-22 10:00:00 by its clock (epoch 1), and has served until 2026-12-22 10:30:00",
   ]);

@@ -266,7 +266,7 @@ describe("hotspare restore", () => {
 });
 
 describe("the file of hotspare restore", () => {
-  it("is told how many of its rows refer to nothing, though nothing held that up", () => {
+  it("is written although rows refer to nothing, and the command counts them", () => {
     const store = pool.path("store.db");
     makeFile(
       store,
@@ -325,14 +325,14 @@ describe("hotspare restore, used wrongly", () => {
     [["--to", "x.db", "--pool", "other"], "there is no pool other"],
     [["--to", "x.db", "--host", "host-z"], "has no host host-z"],
     [[], "required option '--to <file>' not specified"],
-  ])("%j is refused", async (args, reason) => {
+  ])("refuses %j", async (args, reason) => {
     const { code, err } = await pool.run("restore", ...args);
     expect(err).toContain(reason);
     expect(code).toBe(64);
     expect(existsSync("x.db")).toBe(false);
   });
 
-  it("a pool that nobody ever served has nothing to restore", async () => {
+  it("says that a pool that no host ever served has nothing to restore", async () => {
     const empty = await PoolOnDisk.make();
     const { code, err } = await empty.run("restore", "--to", empty.path("app.db"));
     await empty.end();

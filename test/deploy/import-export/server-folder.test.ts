@@ -137,7 +137,7 @@ test("restore finds a large file that was deleted, and stored again since", asyn
   expect(readFileSync(pool.path("before/film.mp4")).equals(film)).toBe(true);
 });
 
-test("restore puts the folder of a server in the place of nothing", async () => {
+test("restore never replaces anything with the folder of a server", async () => {
   open("shop.db").exec("create table orders (id integer primary key)");
   await publish();
   writeFileSync(pool.path("notes.txt"), "mine");

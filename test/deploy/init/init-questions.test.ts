@@ -30,8 +30,8 @@ async function init(answers: readonly string[], ...options: string[]): Promise<R
 const YES = "y";
 const USUAL = ["", "", "", "", ""];
 
-describe("on a terminal without a configuration", () => {
-  it("empty answers make what --yes makes, after it was shown", async () => {
+describe("init on a terminal without a configuration", () => {
+  it("makes from empty answers what --yes makes, after it has shown that", async () => {
     const [one, other] = [await init([...USUAL, YES]), await init([], "--yes")];
     expect([one.code, other.asked]).toEqual([0, []]);
     expect(one.asked).toHaveLength(6);
@@ -54,7 +54,7 @@ describe("on a terminal without a configuration", () => {
     });
   });
 
-  it("shows what is usual in each question", async () => {
+  it("shows the default in each question", async () => {
     const { asked } = await init(USUAL);
     expect(asked.slice(0, 5).map((question) => /\[(.*)\]: $/.exec(question)?.[1])).toEqual([
       "demo",
@@ -65,7 +65,7 @@ describe("on a terminal without a configuration", () => {
     ]);
   });
 
-  it("makes what was answered", async () => {
+  it("makes the cluster that the answers describe", async () => {
     const vault = join(folder, "a share, mounted");
     const { code, file } = await init(["shop", vault, "", "2", "1", YES]);
     const { cluster, hosts, proxies, vault: made } = loadConfig(file, {});

@@ -68,7 +68,7 @@ describe("hotspare init", () => {
     expect(stateOf(one)).toEqual(before);
   });
 
-  it("twice at the same time makes one vault", async () => {
+  it("makes one vault if it runs twice at the same time", async () => {
     const one = cluster();
     const [a, b] = await Promise.all([initCluster(one.options), initCluster(one.options)]);
     expect(a.config).toEqual(b.config);
@@ -273,7 +273,7 @@ describe("a local cluster", () => {
     expect(hosts.map(({ mode }) => mode)).toEqual(["primary", "restore", "restore"]);
   });
 
-  it("of another block of ports is right too, and stays within 26 of them", () => {
+  it("is valid with another block of ports, too, and stays within 26 of them", () => {
     const { proxies, hosts } = configOf(localClusterText(portBlock(9000)));
     const ports = [
       ...proxies.flatMap((proxy) => [proxy.listen, proxy.admin]),

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { configOf, EXAMPLE } from "../../shared/config/example-config.ts";
 import { hotspare } from "../console.ts";
 
-it("what `hotspare token` prints is accepted by the configuration, and is the hash of the token", async () => {
+it("the configuration accepts what `hotspare token` prints, which is the hash of the token", async () => {
   const { code, out } = await hotspare(["token", "shop", "--spaces", "shop-*,news", "--rights", "read,manage"]);
   const [, token = "", entry = ""] = /(hst_\S{43})\n[^\n]*\n +(- .*)/.exec(out) ?? [];
   expect([code, configOf(`${EXAMPLE}tokens:\n  ${entry}\n`).tokens]).toEqual([
@@ -25,7 +25,7 @@ it("what `hotspare token` prints is accepted by the configuration, and is the ha
 it.each([
   ["--rights", "delete"],
   ["--spaces", "a b"],
-])("%s %s is refused with what is accepted", async (option, value) => {
+])("hotspare token refuses %s %s, and says what it accepts", async (option, value) => {
   const { code, err } = await hotspare(["token", "shop", option, value]);
   expect([code, err.includes("Expected ")]).toEqual([64, true]);
 });

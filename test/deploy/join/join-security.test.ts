@@ -71,7 +71,7 @@ it("the token of another cluster with another secret is refused", async () => {
   nothingMade(one);
 });
 
-it("a token is good once, and who comes later is told who came first", async () => {
+it("a token is good once, and a second machine learns which one used it", async () => {
   const cluster = await invitingCluster(folder);
   const { token } = await cluster.invite();
   await cluster.join(token);
@@ -116,7 +116,7 @@ it("a recorded request gets nothing when it is sent again", async () => {
   expect(cluster.welcomed).toEqual(["host-d"]);
 });
 
-it("nobody is invited or let in while the secret is rotated: a key that was stolen must not open the next one", async () => {
+it("a host invites and admits no machine while the secret is rotated, so that a stolen key cannot get the next one", async () => {
   const cluster = await invitingCluster(folder);
   const { token } = await cluster.invite();
   const { secret } = cluster.config;

@@ -123,7 +123,7 @@ describe("a machine that joins", () => {
   });
 });
 
-describe("after an interruption another token completes it", () => {
+describe("a join that was interrupted is completed by another token", () => {
   it.each<readonly [string, (cluster: InvitingCluster) => void]>([
     ["before the registration", () => undefined],
     ["before the configuration", ({ machine }) => rmSync(join(machine, "hotspare.yaml"))],
@@ -143,7 +143,7 @@ describe("after an interruption another token completes it", () => {
     expect(cluster.decisions().added.map(({ id }) => id)).toEqual(["host-d"]);
   });
 
-  it("after the end it changes nothing", async () => {
+  it("and changes nothing if it had ended", async () => {
     const cluster = await invitingCluster(folder);
     await cluster.join((await cluster.invite()).token);
     const before = textOf(cluster.machine, "hotspare.yaml");
@@ -152,7 +152,7 @@ describe("after an interruption another token completes it", () => {
     expect(textOf(cluster.machine, "hotspare.yaml")).toBe(before);
   });
 
-  it("a file that a person copied gets the entry", async () => {
+  it("and adds the entry to a file that a person copied", async () => {
     const cluster = await invitingCluster(folder);
     write(textOf(cluster.config.file), cluster.machine, "hotspare.yaml");
     expect((await cluster.join((await cluster.invite()).token)).out).toContain("created the entry of host-d in");
@@ -160,7 +160,7 @@ describe("after an interruption another token completes it", () => {
   });
 });
 
-describe("is refused, and nothing is made,", () => {
+describe("join is refused, and makes nothing,", () => {
   const other = ["--id", "host-a", "--listen", "127.0.0.1:7130", "--control", "127.0.0.1:7131"];
   const taken = ["--id", "host-d", "--listen", "127.0.0.1:7100", "--control", "127.0.0.1:7131"];
   const unmount = ({ machine }: InvitingCluster): void => rmSync(join(machine, "vault"));
@@ -178,7 +178,7 @@ describe("is refused, and nothing is made,", () => {
     expect([filesOf(cluster), cluster.decisions().revision]).toEqual([[], 0]);
   });
 
-  it("a registered host that comes with other addresses", async () => {
+  it("for a registered host that comes with other addresses", async () => {
     const cluster = await invitingCluster(folder);
     await cluster.join((await cluster.invite()).token);
     for (const name of filesOf(cluster)) rmSync(join(cluster.machine, name));

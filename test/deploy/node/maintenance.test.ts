@@ -11,7 +11,7 @@ afterEach(() => nodes.stop());
 const maintenance = (...args: string[]) => nodes.run(["maintenance", ...args]);
 const untilMs = (): number => nodes.decisions.maintenance?.untilMs ?? 0;
 
-test("on: it is written who began it and why, and when it ends by itself", async () => {
+test("maintenance on records the operator, the reason and the end", async () => {
   const beganMs = Date.now();
   const shown = await maintenance("on", "--reason", "new switches", "--for", "2h");
   expect(shown.code).toBe(0);
@@ -21,7 +21,7 @@ test("on: it is written who began it and why, and when it ends by itself", async
   expect((await maintenance()).out).toBe(shown.out);
 });
 
-test("on and off: it is there when the proxies know of it, and one that does not is named", async () => {
+test("maintenance on and off wait until the proxies know the decision, and name one that does not", async () => {
   nodes.behind.set("proxy-1", 1);
   setTimeout(() => nodes.behind.clear(), 200);
   const begun = await maintenance("on", "--reason", "new switches");
@@ -33,7 +33,7 @@ test("on and off: it is there when the proxies know of it, and one that does not
   expect(ended.err).toContain("proxy-1 does not know the decision yet");
 });
 
-test("on: a proxy that does not answer is not waited for, and named", async () => {
+test("maintenance on names a silent proxy, and does not wait for it", async () => {
   await nodes.kill("proxy-1");
   const { code, err } = await maintenance("on", "--reason", "new switches");
   expect([code, err]).toEqual([
@@ -42,7 +42,7 @@ test("on: a proxy that does not answer is not waited for, and named", async () =
   ]);
 });
 
-test("one that is forgotten ends after an hour; another one replaces it", async () => {
+test("a maintenance ends after an hour by default, and another one replaces it", async () => {
   const beganMs = Date.now();
   await maintenance("on", "--reason", "new switches");
   expect(untilMs() - beganMs).toBeLessThan(3_700_000);
@@ -53,14 +53,14 @@ test("one that is forgotten ends after an hour; another one replaces it", async 
   });
 });
 
-test("off: twice, and without one", async () => {
+test("maintenance off succeeds when it is repeated, and without a maintenance", async () => {
   expect((await maintenance("off")).out).toBe("no maintenance");
   await maintenance("on", "--reason", "new switches");
   expect((await maintenance("off")).out).toBe("no maintenance");
   expect(JSON.parse((await maintenance("off", "--json")).out)).toEqual({ maintenance: null, revision: 2 });
 });
 
-test("one whose end is over is none", async () => {
+test("maintenance shows none after its end", async () => {
   nodes.decisions = { ...nodes.decisions, maintenance: { by: "anna", atMs: 1, reason: "x", untilMs: 2 } };
   expect((await maintenance()).out).toBe("no maintenance");
 });
@@ -71,12 +71,12 @@ test.each([
   ["a span without a unit", ["on", "--reason", "x", "--for", "2"]],
   ["no span", ["on", "--reason", "x", "--for", "0"]],
   ["a word that is none of its own", ["begin"]],
-])("%s is misuse, and nothing is written", async (_, args) => {
+])("maintenance rejects %s as misuse, and writes nothing", async (_, args) => {
   expect(await maintenance(...args)).toMatchObject({ code: 64 });
   expect(nodes.toldOf("decide")).toEqual([]);
 });
 
-test("no host answers: nobody knows", async () => {
+test("maintenance fails if no host answers", async () => {
   for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
   expect(await maintenance()).toMatchObject({ code: 69, err: expect.stringContaining("HS_UNREACHABLE") });
 });

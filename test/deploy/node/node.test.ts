@@ -16,7 +16,7 @@ const node = (...args: string[]) => nodes.run(["node", ...args]);
 const leaves = (host: string): void => nodes.follow(host, { role: "offline", unfit: "taken offline by anna" });
 
 describe("node offline", () => {
-  test("a host that serves: it is written why, and waited for until it has left every pool", async () => {
+  test("records the reason, and waits until a host that serves has left every pool", async () => {
     const running = node("offline", "host-a", "--reason", "new disks");
     await until(() => nodes.decisions.revision === 1);
     const looks = nodes.toldOf("look").length;
@@ -28,23 +28,23 @@ describe("node offline", () => {
     expect(nodes.toldOf("decide")).toMatchObject([{ body: { base: 0, change, by: "anna", reason: "new disks" } }]);
   });
 
-  test("twice: the second one writes nothing, and waits for the same", async () => {
+  test("writes nothing the second time, and waits for the same", async () => {
     nodes.decided = () => leaves("host-b");
     await node("offline", "host-b");
     const shown = await node("offline", "host-b", "--json");
     expect(JSON.parse(shown.out)).toEqual({ node: "host-b", changed: false, revision: 1, state: "offline" });
   });
 
-  test("a host that is dead is out at once", async () => {
+  test("takes a dead host out at once", async () => {
     await nodes.kill("host-c");
     expect((await node("offline", "host-c")).out).toContain("host-c is offline; it does not answer");
   });
 
-  test("--no-wait", async () => {
+  test("returns at once with --no-wait", async () => {
     expect((await node("offline", "host-a", "--no-wait")).out).toBe("host-a is going offline");
   });
 
-  test("nobody could follow: refused with the reason of each, unless it may be the last", async () => {
+  test("refuses with the reason of each host if none could follow, unless the host may be the last", async () => {
     await nodes.kill("host-b");
     nodes.follow("host-c", { lagMs: 60_000 });
     const shown = await node("offline", "host-a");
@@ -58,20 +58,20 @@ describe("node offline", () => {
     expect(nodes.decisions.offline).toMatchObject([{ node: "host-a", last: true }]);
   });
 
-  test("a standby while somebody serves needs no other one", async () => {
+  test("takes a standby out without a successor while another host serves", async () => {
     await nodes.kill("host-c");
     nodes.decided = () => leaves("host-b");
     expect((await node("offline", "host-b")).code).toBe(0);
   });
 
-  test("the last proxy that is not offline is refused", async () => {
+  test("refuses the last proxy that is not offline", async () => {
     expect((await node("offline", "proxy-1")).out).toBe("proxy-1 is offline");
     const shown = await node("offline", "proxy-2");
     expect(shown.err).toContain("proxy-2 is the last proxy that is not offline");
     expect(nodes.decisions.revision).toBe(1);
   });
 
-  test("the last proxy that answers is refused, unless it may be the last; a dead one is not", async () => {
+  test("refuses the last proxy that answers unless it may be the last, and accepts a dead one", async () => {
     await nodes.kill("proxy-2");
     const shown = await node("offline", "proxy-1");
     expect(shown.err).toMatch(/proxy-1 is the last proxy that answers \(proxy-2: .+\)\. With --last/);
@@ -81,19 +81,19 @@ describe("node offline", () => {
     expect((await node("offline", "proxy-1", "--last")).out).toBe("proxy-1 is offline");
   });
 
-  test("something else was decided meanwhile: it is said what, and nothing is written", async () => {
+  test("names another decision that came meanwhile, and writes nothing", async () => {
     nodes.conflict = true;
     expect((await node("offline", "host-b")).err).toContain("revision 7 by bert (he was first)");
     expect(nodes.decisions.offline).toEqual([]);
   });
 
-  test("a node that there is not, a text that is too long", async () => {
+  test("rejects an unknown node and a reason that is too long", async () => {
     expect(await node("offline", "host-x")).toMatchObject({ code: 64 });
     expect(await node("offline", "host-b", "--reason", "x".repeat(257))).toMatchObject({ code: 64 });
     expect(nodes.toldOf("decide")).toEqual([]);
   });
 
-  test("no host is there to write it", async () => {
+  test("fails if no host can write the decision", async () => {
     for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
     expect(await node("offline", "proxy-1")).toMatchObject({ code: 69, err: expect.stringContaining("UNREACHABLE") });
   });
@@ -106,7 +106,7 @@ describe("node online", () => {
     nodes.decided = () => undefined;
   });
 
-  test("is waited for until the host is a standby at the head", async () => {
+  test("waits until the host is a standby at the head", async () => {
     const running = node("online", "host-b");
     await until(() => nodes.decisions.offline.length === 0);
     nodes.follow("host-b", { lagMs: 60_000 });
@@ -116,14 +116,14 @@ describe("node online", () => {
     expect(await running).toMatchObject({ code: 0, out: "host-b is back as standby, and has caught up" });
   });
 
-  test("twice: the second one changes nothing", async () => {
+  test("changes nothing the second time", async () => {
     nodes.decided = () => nodes.follow("host-b");
     await node("online", "host-b");
     const shown = await node("online", "host-b", "--json");
     expect(JSON.parse(shown.out)).toMatchObject({ changed: false, revision: 2, state: "up" });
   });
 
-  test("a host that has not left yet: refused, and it is said who takes it out since when", async () => {
+  test("refuses a host that has not left yet, and says which operator takes it out since when", async () => {
     nodes.follow("host-b");
     const shown = await node("online", "host-b");
     expect(shown.code).toBe(69);
@@ -131,27 +131,27 @@ describe("node online", () => {
     expect(nodes.decisions.offline).toHaveLength(1);
   });
 
-  test("a host that comes back already: taking it offline is refused, and it is said who brings it back", async () => {
+  test("keeps node offline from taking out a host that is coming back, and the refusal names the operator", async () => {
     await node("online", "host-b", "--no-wait", "--reason", "the disks are in");
     const shown = await node("offline", "host-b");
     expect(shown.err).toMatch(/anna brings it online since .*\(the disks are in\)/);
   });
 
-  test("a host that is dead may come back", async () => {
+  test("accepts a host that is dead", async () => {
     await nodes.kill("host-b");
     expect((await node("online", "host-b")).out).toBe("host-b may take part again, but does not answer. Start it");
   });
 });
 
 describe("node remove", () => {
-  test("is refused for who is part of the cluster, and for who is still leaving", async () => {
+  test("refuses a node that takes part in the cluster, or is still leaving", async () => {
     expect((await node("remove", "host-b", "--yes")).err).toContain("Take it offline first");
     await node("offline", "host-b", "--no-wait");
     expect((await node("remove", "host-b", "--yes")).err).toContain("anna takes it offline");
     expect(nodes.decisions.removed).toEqual([]);
   });
 
-  test("is refused for who keeps a part of the vault, with the steps before it", async () => {
+  test("refuses a node that keeps a part of the vault, and names the steps before", async () => {
     await nodes.stop();
     nodes = await FakeNodes.start(folder, { members: ["host-a", "host-b", "proxy-1"] });
     nodes.decided = () => leaves("host-b");
@@ -175,7 +175,7 @@ describe("node remove", () => {
   });
 });
 
-test("node list: each node, who took it out and why, and why one does not answer", async () => {
+test("node list shows each node, which operator took it out and why, and why one does not answer", async () => {
   nodes.decided = () => leaves("host-b");
   await node("offline", "host-b", "--reason", "new disks");
   await nodes.kill("host-c");
@@ -192,8 +192,8 @@ test("node list: each node, who took it out and why, and why one does not answer
   });
 });
 
-describe("a copy of the file that is behind what was decided", () => {
-  test("a host that it does not have yet is listed, taken out and brought back as any other", async () => {
+describe("with a copy of the file that lacks decisions, node", () => {
+  test("lists, takes out and brings back a host that the file lacks", async () => {
     expect((await node("offline", "host-d")).err).toContain(
       "has no node host-d; it has host-a, host-b, host-c, proxy-1",
     );
@@ -205,13 +205,13 @@ describe("a copy of the file that is behind what was decided", () => {
     expect((await node("online", "host-d")).out).toBe("host-d is back as standby, and has caught up");
   });
 
-  test("such a host is enough to follow one that is taken out", async () => {
+  test("accepts a host that the file lacks as the successor of one that is taken out", async () => {
     nodes.add("host-d");
     for (const host of ["host-b", "host-c"]) await nodes.kill(host);
     expect((await node("offline", "host-a", "--no-wait")).out).toBe("host-a is going offline");
   });
 
-  test("a host that it still has, and that was removed, is no part of the list", async () => {
+  test("does not list a removed host that the file still has", async () => {
     nodes.decided = () => leaves("host-b");
     await node("offline", "host-b");
     await node("remove", "host-b", "--yes");

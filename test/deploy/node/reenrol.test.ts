@@ -48,7 +48,7 @@ describe("hotspare reenrol", () => {
     expect(nodes.toldOf("enrol")).toHaveLength(1);
   });
 
-  test("twice: a host that is warm is told so, and nothing is done", async () => {
+  test("says that a warm host is warm, and does nothing", async () => {
     sees("up");
     nodes.follow("host-a");
     expect(JSON.parse((await reenrol("host-a", "--json")).out)).toMatchObject({ host: "host-a", warm: true });
@@ -63,13 +63,13 @@ describe("hotspare reenrol", () => {
     expect(nodes.toldOf("enrol")).toEqual([]);
   });
 
-  test("no proxy can be asked from here: the hosts are enough", async () => {
+  test("needs only the hosts if no proxy can be asked from here", async () => {
     await nodes.kill("proxy-1");
     nodes.follow("host-a");
     expect((await reenrol("host-a")).out).toContain("see it up: none");
   });
 
-  test("a host that was taken offline is brought back only if that is said", async () => {
+  test("brings an offline host back only on request", async () => {
     nodes.decided = () => nodes.follow("host-a", { role: "offline", unfit: "taken offline by anna" });
     await nodes.run(["node", "offline", "host-a", "--reason", "new disks"]);
     const refused = await reenrol("host-a");
@@ -80,7 +80,7 @@ describe("hotspare reenrol", () => {
     expect(nodes.decisions.offline).toEqual([]);
   });
 
-  test("a host that is still leaving is not brought back meanwhile: it is said who takes it out", async () => {
+  test("refuses a host that is still leaving, and says which operator takes it out", async () => {
     nodes.serve("host-a", 1);
     await nodes.run(["node", "offline", "host-a", "--no-wait", "--reason", "new disks"]);
     const shown = await reenrol("host-a", "--online");
@@ -88,14 +88,14 @@ describe("hotspare reenrol", () => {
     expect(nodes.decisions.offline).toHaveLength(1);
   });
 
-  test("a host that was removed is not brought back, and it is said why", async () => {
+  test("refuses a removed host, and says why", async () => {
     nodes.decided = () => nodes.follow("host-a", { role: "offline", unfit: "taken offline by anna" });
     await nodes.run(["node", "offline", "host-a"]);
     await nodes.run(["node", "remove", "host-a", "--yes"]);
     expect((await reenrol("host-a", "--online")).err).toContain("host-a was removed from the cluster");
   });
 
-  test("a host that does not answer: it is said how it is started", async () => {
+  test("says how to start a host that does not answer", async () => {
     await nodes.kill("host-a");
     const { code, err } = await reenrol("host-a");
     expect(code).toBe(69);
@@ -103,7 +103,7 @@ describe("hotspare reenrol", () => {
     expect(err).toContain("(HS_UNREACHABLE)");
   });
 
-  test("a host that there is not", async () => {
+  test("rejects an unknown host", async () => {
     expect(await reenrol("host-x")).toMatchObject({ code: 64 });
   });
 });
@@ -146,7 +146,7 @@ describe("deploy/reenrol.sh", () => {
     expect(readFileSync(started, "utf8")).toBe("");
   });
 
-  test("a host that answers and is refused is not started; nor is one that nobody has said how to start", () => {
+  test("starts neither a host that answers and is refused, nor one without a command for its start", () => {
     command("The operation was refused (HS_DECISION_REFUSED)");
     expect(run({ HOTSPARE_START }, "host-a").status).toBe(69);
     command("Cannot reach host-a (HS_UNREACHABLE)");
@@ -161,7 +161,7 @@ describe("deploy/reenrol.sh", () => {
       "echo disabled; exit 1",
       "",
     ],
-  ])("a host whose unit %s", (_, isEnabled, expected) => {
+  ])("handles a host whose unit %s", (_, isEnabled, expected) => {
     command("Cannot reach host-a (HS_UNREACHABLE)");
     const bin = mkdtempSync(join(folder, "bin-"));
     const answers = `case $1 in cat) exit 0 ;; is-enabled) ${isEnabled} ;; start) ${HOTSPARE_START} ;; esac`;
@@ -170,12 +170,12 @@ describe("deploy/reenrol.sh", () => {
     expect(readFileSync(started, "utf8")).toBe(expected);
   });
 
-  test("a start that does not help is waited for only so long", () => {
+  test("waits a limited time for a start that does not help", () => {
     command("Cannot reach host-a (HS_UNREACHABLE)");
     expect(run({ HOTSPARE_START: "true", HOTSPARE_WAIT: "1" }, "host-a").status).toBe(69);
   });
 
-  test.each([[[]], [["--dry-run"]], [[""]]])("%j is misuse", (args) => {
+  test.each([[[]], [["--dry-run"]], [[""]]])("rejects %j as misuse", (args) => {
     expect(run({}, ...args).status).toBe(64);
   });
 

@@ -49,7 +49,7 @@ async function oneTenure(cluster: Cluster, host: string): Promise<unknown> {
   return value;
 }
 
-test("a former primary that wakes up after it finds its slot taken, over there; what is here goes on untouched", async () => {
+test("a former primary that wakes up after an export finds its slot taken, and the new cluster continues untouched", async () => {
   const vault = new FaultyVault(there.vault());
   const zombie = await there.start("host-a", { first: true, vault });
   await until(() => zombie.serving);
@@ -81,7 +81,7 @@ test("a former primary that wakes up after it finds its slot taken, over there; 
   expect((await verifyPool({ vault: here.vault(), pool: POOL })).problems).toEqual([]);
 });
 
-test("who wrote its last release cannot write behind it", async () => {
+test("a host that wrote the last release of an exported pool cannot write behind it", async () => {
   const first = await there.start("host-a", { first: true });
   await until(() => first.serving);
   await first.write(add("x"));
@@ -95,7 +95,7 @@ test("who wrote its last release cannot write behind it", async () => {
   expect(poolFiles(there)).toEqual(before);
 });
 
-test("it comes back with what was added elsewhere; a host that has kept its copy follows on", async () => {
+test("an exported pool comes back with what was added elsewhere, and a host that has kept its copy follows it", async () => {
   const first = await there.equip("host-a", { first: true });
   await until(() => first.pool.serving);
   await first.pool.write(add("x"));

@@ -65,7 +65,7 @@ const add = (name: string, state: string, { ageMs = 0, key = "1", error }: Made 
 const jobs = (...args: readonly string[]): Promise<Shown> => nodes.run(["jobs", ...args]);
 const states = () => db.prepare("select id, state from jobs order by id").all();
 
-describe("--cancel", () => {
+describe("jobs --cancel", () => {
   test("stops a running job once, and keeps its key however often it is repeated", async () => {
     add("slow", "running");
     expect(await jobs("--cancel", "slow 1")).toMatchObject({
@@ -104,7 +104,7 @@ describe("--cancel", () => {
 
 const NAMED = ["retry", "cancel-failed", "cancel-waiting", "cancel-running", "pause", "resume", "list"] as const;
 
-describe.each(NAMED)("--%s", (word) => {
+describe.each(NAMED)("jobs --%s", (word) => {
   beforeEach(() => add("order", "done", { ageMs: 3_600_000 }));
   const limits = () => db.prepare("select name from job_limits").all();
 
@@ -125,7 +125,7 @@ describe.each(NAMED)("--%s", (word) => {
   });
 });
 
-test("a name is paused before its first job only on purpose", async () => {
+test("jobs --pause accepts a name without jobs only on request", async () => {
   expect((await jobs("--pause", "report")).err).toContain("With --new, hotspare jobs --pause also accepts");
   expect((await jobs("--pause", "report", "--dry-run")).code).toBe(64);
   expect(await jobs("--pause", "report", "--new")).toMatchObject({ code: 0, out: "jobs of report are paused" });
@@ -133,14 +133,14 @@ test("a name is paused before its first job only on purpose", async () => {
   expect(await jobs("--resume", "report")).toMatchObject({ code: 0, out: "jobs of report begin again" });
 });
 
-test("who pauses a schedule learns that its runs collect", async () => {
+test("jobs --pause says of a schedule that its runs collect", async () => {
   db.exec("insert into job_schedules values ('report 0 2 * * * UTC', 'report', 1, 2)");
   add("mail", "waiting");
   expect((await jobs("--pause", "report", "--dry-run")).out).toContain("The runs of its schedule collect");
   expect((await jobs("--pause", "mail", "--dry-run")).out).not.toContain("schedule");
 });
 
-test("--cancel-running stops all that run, keeps their keys, and leaves the others", async () => {
+test("jobs --cancel-running stops all jobs that run, keeps their keys, and leaves the others", async () => {
   for (const key of ["1", "2"]) add("slow", "running", { key });
   add("slow", "waiting", { key: "3" });
   add("other", "running");
@@ -182,7 +182,7 @@ test("a job whose worker over HTTP is silent waits, and can be cancelled as such
   expect(states()).toEqual([{ id: "film 1", state: "running" }]);
 });
 
-describe("--show", () => {
+describe("jobs --show", () => {
   test("shows a job with its data, as text whatever is in it", async () => {
     add("mail", "failed", { error: "mailbox\u001B[31m is full" });
     db.exec(
@@ -213,7 +213,7 @@ describe("--show", () => {
   });
 });
 
-test("--list begins with failed jobs, and says how to see more", async () => {
+test("jobs --list begins with failed jobs, and says how to see more", async () => {
   for (let key = 1; key <= 30; key += 1) add("mail", "waiting", { key: String(key) });
   add("mail", "failed", { key: "late", error: "no answer" });
   const few = (await jobs("--list", "mail")).out.split("\n");
@@ -227,7 +227,7 @@ test("--list begins with failed jobs, and says how to see more", async () => {
   expect((await jobs("--list", "mail", "--limit", "0")).code).toBe(64);
 });
 
-describe("the table", () => {
+describe("the table of jobs", () => {
   test("says that workers are busy, and with what, instead of blaming the jobs behind", async () => {
     add("order", "waiting", { ageMs: 90_000 });
     add("report", "running", { ageMs: 180_000 });

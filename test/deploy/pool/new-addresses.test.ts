@@ -44,7 +44,7 @@ function attached(file: string, before: Decisions, ip: string, pool = ORDERS): D
   return after(before, attachWith(config, before, pool, { address: [at(ip)] }));
 }
 
-test("it replaces the addresses in a copy of the file, also in one that missed the last change", async () => {
+test("pool attach --address replaces the addresses in a copy of the file, also in one that missed the last change", async () => {
   const [file, late] = [written("a.yaml", POOLS), written("late.yaml", POOLS)];
   const once = attached(file, exported(), "10.0.1.7/24");
   expect(await writeMembership(file, {}, once)).toBe(true);
@@ -59,14 +59,14 @@ test("it replaces the addresses in a copy of the file, also in one that missed t
   expect(loadConfig(late, {}).hash).toBe(loadConfig(file, {}).hash);
 });
 
-test("it keeps what an operator writes into the file later", async () => {
+test("pool attach --address keeps what an operator writes into the file later", async () => {
   const file = written("b.yaml", POOLS);
   const decisions = attached(file, exported(), "10.0.1.7/24");
   writeFileSync(file, POOLS.replace("10.0.0.101", "10.0.2.9"));
   expect(await writeMembership(file, {}, decisions)).toBe(false);
 });
 
-test("the only pool of a file that names none gets its address, too", async () => {
+test("pool attach --address also gives an address to the only pool of a file that names none", async () => {
   const file = written("c.yaml", OPEN);
   await writeMembership(file, {}, attached(file, exported(MAIN), "10.0.1.7/24", MAIN));
   expect(loadConfig(file, {}).pools.map(({ id, addresses }) => [id, addresses[0]?.ip])).toEqual([
@@ -74,7 +74,7 @@ test("the only pool of a file that names none gets its address, too", async () =
   ]);
 });
 
-test("it refuses a pool that is in service, and an address that a machine has", () => {
+test("pool attach --address refuses a pool that is in service, and an address that a machine has", () => {
   const config = loadConfig(written("d.yaml", POOLS), {});
   const attach = (decisions: Decisions, ip: string) => () =>
     attachWith(config, decisions, ORDERS, { address: [at(ip)] });

@@ -41,10 +41,10 @@ function report(more: Readonly<Record<string, Partial<PoolReport>>> = {}): void 
 
 const rests = (id: string): void => report({ [id]: { role: "offline", unfit: `the pool was exported` } });
 
-describe("add", () => {
+describe("pool add", () => {
   const NEW = ["add", "search", "--app", "./search.ts", "--route", "shop.example.org/search", "--preferred", "host-b"];
 
-  test("a new pool: it is written as the file would, and waited for until somebody serves it", async () => {
+  test("records a new pool as the file would have it, and waits until a host serves it", async () => {
     const running = pool(...NEW, "--reason", "a new shop", "--json");
     await until(() => nodes.decisions.revision === 1);
     owners["search"] = "host-b";
@@ -64,7 +64,7 @@ describe("add", () => {
     expect((await pool("list")).out).toContain("shop.example.org/search");
   });
 
-  test("hosts that cannot serve it are named; where none can it ends as inactive", async () => {
+  test("names hosts that cannot serve the pool, and ends with an inactive pool if none can", async () => {
     const failed: Partial<PoolReport> = { role: "offline", alarm: "HS_APP_INVALID", unfit: "no module" };
     nodes.decided = () => {
       owners["search"] = "host-b";
@@ -83,7 +83,7 @@ describe("add", () => {
     expect(none.err).toContain("host-a: no module; host-b: no module; host-c: no module");
   });
 
-  test("it is waited for until each host that answers has said whether it can", async () => {
+  test("waits until each host that answers has said whether it can serve the pool", async () => {
     nodes.decided = () => {
       owners["search"] = "host-b";
       nodes.report(
@@ -110,7 +110,7 @@ describe("add", () => {
     expect((await running).out).toBe("host-b serves pool search in epoch 1");
   });
 
-  test("--no-wait", async () => {
+  test("returns at once with --no-wait", async () => {
     expect((await pool(...NEW, "--no-wait")).out).toBe("pool search is added");
   });
 
@@ -150,14 +150,14 @@ describe("add", () => {
     expect(shown.err).toContain(reason);
   });
 
-  test("one that is there as it is said changes nothing", async () => {
+  test("changes nothing for a pool that exists as described", async () => {
     const shown = await pool("add", "orders", "--route", "/orders");
     expect([shown.out, nodes.decisions.revision]).toEqual(["host-a serves pool orders in epoch 1", 0]);
   });
 });
 
-describe("remove", () => {
-  test("its primary serves it alone, and others leave it; add gives it its failover back", async () => {
+describe("pool remove", () => {
+  test("lets the primary serve the pool alone, and pool add gives it its failover back", async () => {
     nodes.decided = () => report({ orders: { role: "offline", unfit: "the pool is served by host-a alone" } });
     const shown = await pool("remove", "orders", "--reason", "its card");
     expect(shown.out).toContain("only host-a serves pool orders. It does not fail over until");
@@ -171,7 +171,7 @@ describe("remove", () => {
     expect(poolDecisions(nodes.decisions).alone).toEqual([]);
   });
 
-  test("another host: it is waited for until that one serves it, and none else", async () => {
+  test("waits until the named host serves the pool, and no other one", async () => {
     const running = pool("remove", "orders", "--host", "host-b");
     await until(() => nodes.decisions.revision === 1);
     owners["orders"] = "host-b";
@@ -184,7 +184,7 @@ describe("remove", () => {
     expect((await pool("remove", "orders", "--host", "host-c")).out).toContain("only host-c serves");
   });
 
-  test("a host that could not serve it is refused; dry, nothing is decided", async () => {
+  test("refuses a host that could not serve the pool, and decides nothing in a dry run", async () => {
     report({ orders: { unfit: "no disk" } });
     expect(await pool("remove", "orders", "--host", "host-b")).toMatchObject({
       code: 69,
@@ -197,7 +197,7 @@ describe("remove", () => {
     expect(told()).toEqual([]);
   });
 
-  test("nothing else is refused because of it: a host that has no part in it is up, and may go", async () => {
+  test("blocks no other command: a host that has no part in the pool is up, and may go offline", async () => {
     nodes.decided = () => report({ orders: { role: "offline", unfit: "the pool is served by host-a alone" } });
     await pool("remove", "orders");
     const listed = (await nodes.run(["node", "list"])).out;
@@ -208,10 +208,10 @@ describe("remove", () => {
   });
 });
 
-describe("export", () => {
+describe("pool export", () => {
   const EXPORT = ["export", "orders", "--reason", "it moves", "--yes"];
 
-  test("it is said what becomes of it, decided, and waited for until all hosts that answer have stopped it", async () => {
+  test("says what becomes of the pool, decides, and waits until all hosts that answer have stopped it", async () => {
     await nodes.kill("host-c");
     const running = pool(...EXPORT);
     await until(() => nodes.decisions.revision === 1);
@@ -229,14 +229,14 @@ describe("export", () => {
     expect(move.code).toBe(69);
   });
 
-  test("who is asked may say no; where nobody can be asked it needs --yes; dry, nothing is decided", async () => {
+  test("accepts a no, needs --yes without a terminal, and decides nothing in a dry run", async () => {
     expect((await nodes.run(["pool", "export", "orders"], async () => "no")).err).toContain("Nothing was changed.");
     expect(await pool("export", "orders")).toMatchObject({ code: 64 });
     expect((await pool("export", "orders", "--dry-run")).err).toContain("Nothing was changed.");
     expect(told()).toEqual([]);
   });
 
-  test("a pool that there is not, and one while older programs are there", async () => {
+  test("refuses an unknown pool, and any pool while older programs run", async () => {
     expect(await pool("export", "nothing", "--yes")).toMatchObject({ code: 64 });
     nodes.older.add("host-b").add("proxy-1");
     report();
@@ -245,7 +245,7 @@ describe("export", () => {
     expect(told()).toEqual([]);
   });
 
-  test("a proxy that does not know of it yet is named", async () => {
+  test("names a proxy that does not know the decision yet", async () => {
     nodes.decided = () => {
       owners["orders"] = null;
       rests("orders");
@@ -255,7 +255,7 @@ describe("export", () => {
   });
 });
 
-describe("attach", () => {
+describe("pool attach", () => {
   async function exported(): Promise<void> {
     nodes.decided = () => {
       owners["orders"] = null;
@@ -270,7 +270,7 @@ describe("attach", () => {
     };
   }
 
-  test("an exported pool goes to the fittest host", async () => {
+  test("gives an exported pool to the fittest host", async () => {
     await exported();
     const shown = await pool("attach", "orders", "--reason", "back again");
     expect(shown.out).toMatch(/^host-[abc] serves pool orders in epoch 1$/);
@@ -279,14 +279,14 @@ describe("attach", () => {
     expect((await pool("attach", "orders", "--json")).out).toContain('"changed":false');
   });
 
-  test("hosts that lack the application of an exported pool are named before it is attached", async () => {
+  test("first names the hosts that lack the application of an exported pool", async () => {
     await exported();
     report({ orders: { role: "offline", alarm: "HS_APP_INVALID", unfit: "no module" } });
     const { err } = await pool("attach", "orders", "--no-wait");
     expect(err).toContain("host-b cannot serve pool orders and tries again by itself: no module");
   });
 
-  test("an exported pool goes to a host that is named, also if the proxies were faster with another", async () => {
+  test("gives an exported pool to the named host, also if the proxies were faster with another", async () => {
     await exported();
     nodes.decided = () => {
       owners["orders"] = "host-c";
@@ -300,7 +300,7 @@ describe("attach", () => {
     expect(nodes.toldOf("handover")[0]).toMatchObject({ to: "host-c", body: { pool: "orders", to: "host-b" } });
   });
 
-  test("a host that is named and still opens the pool is waited for, whoever serves it meanwhile", async () => {
+  test("waits for a named host that still opens the pool, although another one serves it meanwhile", async () => {
     await exported();
     nodes.decided = () => {
       owners["orders"] = "host-c";
@@ -316,7 +316,7 @@ describe("attach", () => {
     expect(refused).toBe(3);
   });
 
-  test("one that is inactive is taken over by the host that is named, without a decision", async () => {
+  test("lets the named host take an inactive pool over, without a decision", async () => {
     owners["orders"] = null;
     report();
     nodes.ordered = (host) => {
@@ -329,7 +329,7 @@ describe("attach", () => {
     expect(told()).toEqual([]);
   });
 
-  test("one that stays inactive: the new reason, and an exit code", async () => {
+  test("fails with the new reason if the pool stays inactive", async () => {
     owners["orders"] = null;
     report({ orders: { unfit: "no disk" } });
     const shown = await pool("attach", "orders", "--to", "host-b", "--json");
@@ -338,14 +338,14 @@ describe("attach", () => {
     expect(shown.err).toContain("host-b: no disk");
   });
 
-  test("one that is served stays where it is", async () => {
+  test("leaves a pool that is served where it is", async () => {
     expect((await pool("attach", "orders")).out).toContain("host-a serves pool orders");
     const shown = await pool("attach", "orders", "--to", "host-b");
     expect([shown.code, shown.err]).toEqual([69, expect.stringContaining("hotspare pool move orders --to host-b")]);
   });
 });
 
-describe("forget", () => {
+describe("pool forget", () => {
   beforeEach(async () => {
     nodes.decided = () => {
       owners["orders"] = null;
@@ -353,7 +353,7 @@ describe("forget", () => {
     };
   });
 
-  test("only one that is exported and rests; it is not in the cluster any more, and may be added again", async () => {
+  test("accepts only an exported pool that rests, which then is out of the cluster and may be added again", async () => {
     expect(await pool("forget", "orders", "--yes")).toMatchObject({
       code: 69,
       err: expect.stringContaining("Export it"),
@@ -373,7 +373,7 @@ describe("forget", () => {
     expect(poolDecisions(nodes.decisions).forgotten).toEqual([]);
   });
 
-  test("not the only one", async () => {
+  test("refuses the only pool", async () => {
     await pool("export", "orders", "--yes");
     await pool("forget", "orders", "--yes");
     nodes.decided = () => {
@@ -385,14 +385,14 @@ describe("forget", () => {
   });
 });
 
-test("the file of whoever runs the command stays as it is: nodes write theirs", async () => {
+test("a pool command leaves its own copy of the file as it is, because nodes write theirs", async () => {
   const file = join(folder, "hotspare.yaml");
   const before = readFileSync(file, "utf8");
   await pool("add", "search", "--route", "/search", "--no-wait");
   expect(readFileSync(file, "utf8")).toBe(before);
 });
 
-test("events: each decision is told with its pool and its reason", async () => {
+test("events shows each decision with its pool and its reason", async () => {
   nodes.decided = () => rests("orders");
   const why = ["--reason", "why", "--no-wait"];
   await pool("add", "search", "--route", "/search", ...why);

@@ -37,7 +37,7 @@ function serve(owners: Readonly<Record<string, string>>, more: Partial<PoolRepor
   }
 }
 
-test("list: who serves each, by which routes, and who could follow", async () => {
+test("pool list shows the primary, the routes and the successors of each pool", async () => {
   const { code, out } = await pool("list");
   expect(code).toBe(0);
   expect(out.split("\n")[1]).toMatch(/^orders +\/orders +spaces +serving +host-a +1 +\d+ +host-b host-c$/);
@@ -51,14 +51,14 @@ test("list: who serves each, by which routes, and who could follow", async () =>
   });
 });
 
-test("list: a pool that nobody serves is inactive, with what each host says", async () => {
+test("pool list calls a pool that no host serves inactive, with the reason of each host", async () => {
   serve({ orders: "host-a", search: "host-a" }, { unfit: "no disk" });
   const { pools } = JSON.parse((await pool("list", "--json")).out) as { pools: { state: string; reason: string }[] };
   expect(pools[2]).toMatchObject({ state: "inactive", primary: null, fit: [] });
   expect(pools[2]?.reason).toContain("host-b: no disk");
 });
 
-test("list: a pool whose primary hangs in it says so, and who could follow: not one that hangs itself", async () => {
+test("pool list says that a pool hangs on its primary, and names no successor on which it hangs, too", async () => {
   const fence = fenceOf("host-a", 1, hex(1));
   const entry = (host: string, tickAgeMs: number): PoolReport =>
     poolReport({ pool: "orders", fence, tickAgeMs, ...(host === "host-a" ? { role: "primary", serving: true } : {}) });
@@ -81,7 +81,7 @@ test("list: a pool whose primary hangs in it says so, and who could follow: not 
   );
 });
 
-test("move: the primary of that pool is asked to hand it over", async () => {
+test("pool move asks the primary of that pool to hand it over", async () => {
   expect((await pool("move", "search", "--to", "host-c", "--reason", "full")).out).toContain(
     "host-c serves pool search",
   );
@@ -89,7 +89,7 @@ test("move: the primary of that pool is asked to hand it over", async () => {
   expect(nodes.toldOf("handover")).toMatchObject([{ to: "host-a", body }]);
 });
 
-test("rebalance: dry, then for real, one after the other; and again, with nothing to do", async () => {
+test("pool rebalance plans in a dry run, moves pools one after the other, and then has nothing to do", async () => {
   expect((await pool("rebalance", "--dry-run")).out).toMatch(/host-b[^]*host-c[^]*Nothing was changed/);
   expect(nodes.toldOf("handover")).toEqual([]);
   const { moves, changed } = JSON.parse((await pool("rebalance", "--json")).out) as {
@@ -102,7 +102,7 @@ test("rebalance: dry, then for real, one after the other; and again, with nothin
   expect((await pool("rebalance")).out).toContain("already serve the same number");
 });
 
-test("rebalance: with failback no pool goes to a host from which failback would take it again", async () => {
+test("pool rebalance moves no pool to a host from which failback would take it again", async () => {
   await nodes.stop();
   const lines = POOLS.map((id) => `  - { id: ${id}, routes: [{ path: /${id} }] }`);
   nodes = await FakeNodes.start(folder, { extra: ["failback: auto", "pools:", ...lines].join("\n") });
@@ -114,7 +114,7 @@ test("rebalance: with failback no pool goes to a host from which failback would 
   ]);
 });
 
-test("rebalance: says why nothing moves if all pools prefer their host", async () => {
+test("pool rebalance says why nothing moves if all pools prefer their host", async () => {
   await nodes.stop();
   const lines = POOLS.map((id) => `  - { id: ${id}, routes: [{ path: /${id} }], preferred: [host-a] }`);
   nodes = await FakeNodes.start(folder, { extra: ["pools:", ...lines].join("\n") });
@@ -122,13 +122,13 @@ test("rebalance: says why nothing moves if all pools prefer their host", async (
   expect((await pool("rebalance")).out).toContain("preferred or failback: auto keeps each one where it is");
 });
 
-test("rebalance: nothing goes to a host that an operator took out", async () => {
+test("pool rebalance moves nothing to a host that an operator took out", async () => {
   await nodes.run(["node", "offline", "host-c", "--no-wait"]);
   const { moves } = JSON.parse((await pool("rebalance", "--dry-run", "--json")).out) as { moves: { to: string }[] };
   expect(moves.map(({ to }) => to)).toEqual(["host-b"]);
 });
 
-test("rebalance: what has moved is told when a later move is refused, and the error too", async () => {
+test("pool rebalance reports its moves and the error when a later move is refused", async () => {
   nodes.refuses = ({ to }) => to === "host-c";
   const { code, out, err } = await pool("rebalance", "--json");
   expect(code).not.toBe(0);
@@ -136,16 +136,19 @@ test("rebalance: what has moved is told when a later move is refused, and the er
   expect(JSON.parse(err)).toMatchObject({ error: { code: "HS_HANDOVER_REFUSED" } });
 });
 
-test.each([["list"], ["rebalance"], ["rebalance", "--dry-run"]])("%s: nobody answers", async (...args) => {
-  for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
-  expect(await pool(...args)).toMatchObject({ code: 69, out: "", err: expect.stringContaining("HS_UNREACHABLE") });
-});
+test.each([["list"], ["rebalance"], ["rebalance", "--dry-run"]])(
+  "pool %s fails if no host answers",
+  async (...args) => {
+    for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
+    expect(await pool(...args)).toMatchObject({ code: 69, out: "", err: expect.stringContaining("HS_UNREACHABLE") });
+  },
+);
 
 test.each([
   ["there is no such pool", ["move", "nothing"]],
   ["there is no such host", ["move", "orders", "--to", "host-x"]],
   ["a word that is none of its own", ["shuffle"]],
-])("%s: misuse, and nothing is asked for", async (_, args) => {
+])("a pool command is misuse, and sends no message: %s", async (_, args) => {
   expect(await pool(...args)).toMatchObject({ code: 64 });
   expect(nodes.toldOf("handover")).toEqual([]);
 });

@@ -25,8 +25,8 @@ function pools(
 const moves = (...args: Parameters<typeof pools>): string[] =>
   planRebalance(pools(...args), HOSTS).map(({ pool, from, to }) => `${pool} ${from} ${to}`);
 
-describe("a plan", () => {
-  test("moves as few as it takes", () => {
+describe("a plan to rebalance", () => {
+  test("moves as few pools as it can", () => {
     expect(moves({ a: "1 2 3 4 5 6" })).toHaveLength(4);
     expect(moves({ a: "1 2 3 4", b: "5", c: "6" })).toEqual(["p1 a b", "p2 a c"]);
   });

@@ -43,7 +43,7 @@ it.each([
   expect(await whyNot(change as DecisionChange, [host, proxy])).toContain(reason);
 });
 
-it("the released program takes pools without them", async () => {
+it("a decision about a pool without floating addresses is accepted beside the released program", async () => {
   expect(await whyNot({ type: "pool-add", pool: orders() }, [host, proxy])).toBeNull();
   expect(await whyNot({ type: "pool-attach", pool: "orders" }, [host, proxy])).toBeNull();
 });

@@ -37,13 +37,13 @@ ${OPEN_SPACES}`);
   return warned;
 }
 
-it("an address that no machine can have is named with the reason", async () => {
+it("a pool command names an address that no machine can have, with the reason", async () => {
   expect(await warnings({ holder: null, problem: ABSENT })).toEqual([
     `no proxy has the address 10.0.0.101/24, so clients do not reach the pool there: proxy-1: ${ABSENT}`,
   ]);
 });
 
-it("a proxy may need a moment until it takes the address", async () => {
+it("a pool command waits a moment until a proxy takes the address", async () => {
   const states = [
     { holder: null, problem: "it is not known yet" },
     { holder: null, problem: null },

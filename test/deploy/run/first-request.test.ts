@@ -9,14 +9,14 @@ const all = { host: null, path: "/" };
 const ask = (...pools: readonly PoolConfig[]): string | null =>
   firstRequest({ pools } satisfies Pick<Config, "pools">, URL);
 
-it("spaces get a document, by their host name if another pool has the path", () => {
+it("up proposes a request for a document of spaces, by their host name if another pool has the path", () => {
   expect(ask(pool("main", "spaces", null, all))).toContain(`curl -X PUT ${URL}/spaces/hello -H 'content-type`);
   expect(
     ask(pool("main", "/shop/app.ts", null, all), pool("notes", "spaces", null, { host: "notes.example", path: "/" })),
   ).toContain(`${URL}/spaces/hello -H 'host: notes.example'`);
 });
 
-it("nothing is proposed that no pool answers", () => {
+it("up proposes no request that no pool answers", () => {
   expect(ask(pool("main", "/shop/app.ts", null, all))).toBeNull();
   expect(
     ask(pool("main", "/shop/app.ts", null, all), pool("notes", "spaces", null, { host: null, path: "/stock" })),

@@ -30,13 +30,13 @@ describe("hotspare host", () => {
     ],
     [["host", "--standalone", "--workers", "65"], "Expected a whole number from 0 to 64"],
     [["host", "--id", "host-a", "--standalone"], "--id names a host of the configuration"],
-  ])("%j is refused, and starts nothing", async (args, reason) => {
+  ])("refuses %j, and starts nothing", async (args, reason) => {
     const { code, err } = await hotspare(args);
     expect(err).toContain(reason);
     expect(code).toBe(64);
   });
 
-  it("an application that cannot be found is named, and leaves nothing open", async () => {
+  it("names an application that cannot be found, and leaves nothing open", async () => {
     const { code, err } = await hotspare(["host", "--standalone", "--app", "./none.ts", "--data", folder]);
     expect(err).toContain("HS_APP_INVALID");
     expect(code).toBe(78);
@@ -45,7 +45,7 @@ describe("hotspare host", () => {
   it.each([
     ["a service that does not answer yet", "await fetch('http://127.0.0.1:1/');", 69],
     ["a mistake in its code", "nothing.here();", 78],
-  ])("an application that fails by %s ends it so that a supervisor knows whether to wait", async (_, line, exit) => {
+  ])("ends so that a supervisor knows whether to wait, if the application fails by %s", async (_, line, exit) => {
     writeFileSync(join(folder, "app.ts"), `export default async (app) => { ${line} };\n`);
     const app = join(folder, "app.ts");
     const { code, err } = await hotspare(["host", "--standalone", "--app", app, "--data", folder]);

@@ -18,7 +18,7 @@ test("the host that served last is the one whose log says so latest", () => {
   expect(lastPrimary([a, b, c])).toBe(b);
 });
 
-test("there is none in a new cluster, or if the logs are gone", () => {
+test("up finds no last primary in a new cluster, or if the logs are gone", () => {
   expect(lastPrimary([log("a", other), { log: join(folder, "none") }])).toBeNull();
   expect(lastPrimary([])).toBeNull();
 });

@@ -107,7 +107,7 @@ function pass(ms: number): void {
 
 const node = (id: string): FakeNode => nodes.get(id)!;
 
-test("one live line that fits a terminal tells what was acknowledged, what failed, the last pause and the keys", () => {
+test("the load demo shows acknowledged writes, failures, the last pause and its keys in one line that fits a terminal", () => {
   const text = shown.at(-1)?.replace("\r\u001B[2K", "");
   expect(text).toBe("acknowledged 12345  failed 0  last pause 87 ms   k kill -9 · z pause · q stop");
 });
@@ -138,14 +138,14 @@ test("a paused primary goes on by itself a moment after another host serves", as
   expect(node("host-a").paused).toBe(false);
 });
 
-test("a key while nobody serves harms nobody, and says so", async () => {
+test("a key of the load demo harms no host while none serves, and says so", async () => {
   primary = null;
   press("k");
   await until(() => said.some((text) => text.includes("no primary")));
   expect([node("host-a").kills, node("host-b").kills]).toEqual([0, 0]);
 });
 
-test.each(["q", "\u0003"])("%j stops", (key) => {
+test.each(["q", "\u0003"])("the load demo stops at the key %j", (key) => {
   press(key);
   expect(quits).toBe(1);
 });

@@ -15,7 +15,7 @@ function tail(before: string): { file: string; lines: string[]; tail: LogTail } 
   return { file, lines, tail: new LogTail({ file, fromBytes: before.length, clock: still, line }) };
 }
 
-test("a line that is written in pieces is given once it is whole", () => {
+test("the tail of a log gives a line that is written in pieces once it is whole", () => {
   const one = tail("old\n");
   appendFileSync(one.file, "fir");
   one.tail.read();
@@ -28,7 +28,7 @@ test("a line that is written in pieces is given once it is whole", () => {
   expect(one.lines).toEqual(["first", "second", "third"]);
 });
 
-test("a letter of several bytes that lies across two pieces stays whole, and so does what is longer than a piece", () => {
+test("the tail of a log keeps a letter whole that lies across two pieces, and a line that is longer than a piece", () => {
   const one = tail("");
   const long = "ä".repeat(100_000);
   appendFileSync(one.file, `x${long}\nend\n`);
@@ -36,7 +36,7 @@ test("a letter of several bytes that lies across two pieces stays whole, and so 
   expect(one.lines).toEqual([`x${long}`, "end"]);
 });
 
-test("a line without an end is dropped before it fills the memory", () => {
+test("the tail of a log drops a line without an end before it fills the memory", () => {
   const one = tail("");
   appendFileSync(one.file, "x".repeat(3 * 1024 * 1024));
   appendFileSync(one.file, "\nend\n");

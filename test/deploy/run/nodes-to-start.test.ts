@@ -24,7 +24,7 @@ hosts:
   - { id: host-c, listen: "192.0.2.7:21000", control: "192.0.2.7:21001", data: ${data("c")}, mode: restore }
 `);
 
-it("nodes of other machines, and those that run already, are left out by name", async () => {
+it("up leaves out nodes of other machines and nodes that run already, and names them", async () => {
   unlocks.push(lockDataFolder(data("b")));
   const { hosts, notes } = await nodesToStart(config(), systemClock);
   expect(hosts.map(({ id }) => id)).toEqual(["host-a"]);
@@ -34,7 +34,7 @@ it("nodes of other machines, and those that run already, are left out by name", 
   ]);
 });
 
-it("a cluster that runs already is said to, and where", async () => {
+it("up says that the cluster runs already, and where", async () => {
   unlocks.push(lockDataFolder(data("a")), lockDataFolder(data("b")));
   await expect(nodesToStart(config(), systemClock)).rejects.toMatchObject({
     code: "HS_PORT_TAKEN",

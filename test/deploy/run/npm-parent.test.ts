@@ -28,7 +28,7 @@ class Steps {
 
 const NPM = { npm_execpath: "/usr/lib/npm" };
 
-test("npm that was ended without passing the signal on is noticed, once", () => {
+test("up notices once that npm was ended without passing the signal on", () => {
   const steps = new Steps();
   steps.watch(NPM);
   steps.look();
@@ -39,7 +39,7 @@ test("npm that was ended without passing the signal on is noticed, once", () => 
   expect(steps.gone).toBe(1);
 });
 
-test("a shell that ends is nothing to a cluster that npm did not start", () => {
+test("up ignores the end of its shell if npm did not start it", () => {
   const steps = new Steps();
   steps.watch({});
   steps.parent = 1;
@@ -47,7 +47,7 @@ test("a shell that ends is nothing to a cluster that npm did not start", () => {
   expect(steps.gone).toBe(0);
 });
 
-test("nothing is looked at after the stop", () => {
+test("up stops watching npm after its own stop", () => {
   const steps = new Steps();
   steps.watch(NPM)();
   expect(steps.due).toBeNull();

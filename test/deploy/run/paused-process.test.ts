@@ -35,7 +35,7 @@ test("a paused process goes on when it is told to", async () => {
   await until(() => !isStopped(pid), { everyMs: 50 });
 });
 
-test("a paused process goes on when whoever paused it is killed: nothing stands still for ever", async () => {
+test("a paused process continues when the process that paused it is killed", async () => {
   const { pid = 0 } = run("-e", "setInterval(() => {}, 1000)");
   const own = pauser(pid);
   await until(() => isStopped(pid), { everyMs: 50 });

@@ -3,7 +3,7 @@ import { ShownNews } from "../../../deploy/cli/run/shown-news.ts";
 import { summarizeLine } from "../../../deploy/cli/events/log-summary.ts";
 import { HandClock } from "../../host/replica/hand-clock.ts";
 
-it("a failure of the application is shown again, but a flood of them is only counted", async () => {
+it("up shows a repeated failure of the application again, and only counts a flood of them", async () => {
   const clock = new HandClock();
   const shown = new ShownNews(clock);
   const failure = { kind: "trouble", text: "POST / failed", isSingle: true } as const;
@@ -13,7 +13,7 @@ it("a failure of the application is shown again, but a flood of them is only cou
   expect(shown.textOf(failure)).toBe("POST / failed (and 3 times before)");
 });
 
-it("failures of many jobs at one place are a flood, too", async () => {
+it("up counts failures of many jobs at one place as a flood, too", async () => {
   const clock = new HandClock();
   const shown = new ShownNews(clock);
   const failed = (id: number) => {
@@ -27,7 +27,7 @@ it("failures of many jobs at one place are a flood, too", async () => {
   expect(failed(300)).toMatch(/^job mail \(300\) failed .* maild \(and 295 times before\)$/);
 });
 
-it("the same event from several nodes is shown once", async () => {
+it("up shows the same event from several nodes once", async () => {
   const clock = new HandClock();
   const shown = new ShownNews(clock);
   const down = { kind: "trouble", text: "proxies see host-a down" } as const;

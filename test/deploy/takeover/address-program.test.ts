@@ -17,19 +17,19 @@ const findings = (address: FloatingAddress, own: readonly string[], hasProgram: 
     addresses: () => [],
   });
 
-it("is missed where a proxy runs", () => {
+it("the doctor misses nft on a machine with a proxy", () => {
   expect(findings(ADDRESS, ["proxy-1"], false)).toMatchObject([
     { level: "warning", text: expect.stringContaining("no program nft"), mend: expect.stringContaining("nftables") },
   ]);
   expect(findings(ADDRESS, ["proxy-1"], true)).toEqual([]);
 });
 
-it("is not missed on a machine without a proxy, and not for an address that a command moves", () => {
+it("the doctor does not miss nft on a machine without a proxy, or for an address that a command moves", () => {
   expect(findings(ADDRESS, ["host-a"], false)).toEqual([]);
   expect(findings({ ...ADDRESS, on: null, move: ["./move.sh"] }, ["proxy-1"], false)).toEqual([]);
 });
 
-it("counts only if it can run", () => {
+it("the doctor counts nft only if it can run", () => {
   expect(hasNft([folder])).toBe(false);
   writeFileSync(join(folder, "nft"), "", { mode: 0o644 });
   expect(hasNft([folder])).toBe(false);

@@ -19,8 +19,8 @@ afterEach(() => nodes.stop());
 
 const failover = (...args: string[]) => nodes.run(["failover", ...args]);
 
-describe("the order", () => {
-  test("a dead primary: the best of the others is ordered to depose the newest fence, and proxies are told to look", async () => {
+describe("failover", () => {
+  test("orders the best standby to depose the newest fence of a dead primary, and tells the proxies to look", async () => {
     await nodes.kill("host-a");
     nodes.follow("host-b", { alarm: "HS_POOL_STUCK: it cannot go on" });
     const shown = await failover("--reason", "host-a burns", "--yes");
@@ -31,7 +31,7 @@ describe("the order", () => {
     expect(nodes.toldOf("look")).toEqual([{ to: "proxy-1", name: "look", body: { host: "host-c" } }]);
   });
 
-  test("a primary that lives: it is said that it is deposed, and that there is a way without force", async () => {
+  test("says that it deposes a primary that lives, and names the way without force", async () => {
     nodes.serve("host-a", 1);
     const shown = await failover("--to", "host-b", "--yes");
     expect(shown.err).toContain(
@@ -41,7 +41,7 @@ describe("the order", () => {
     expect(nodes.toldOf("promote")).toHaveLength(1);
   });
 
-  test("a primary that takes no messages from here, as with another secret: nobody says that no host serves", async () => {
+  test("does not claim that no host serves if the primary rejects messages from here, as with another secret", async () => {
     for (const host of ["host-a", "host-c"]) nodes.follow(host, { fence: fenceOf("host-b", 1, hex(1)) });
     nodes.reports.delete("host-b");
     const { err } = await failover("--to", "host-a", "--yes");
@@ -51,7 +51,7 @@ describe("the order", () => {
     expect(err).not.toContain("No host serves pool main");
   });
 
-  test("a primary that does not answer here and writes to the vault: the network of this machine is named first", async () => {
+  test("first suspects the network of this machine if a silent primary writes to the vault", async () => {
     await nodes.kill("host-a");
     const directory = join(folder, "vault");
     mkdirSync(directory, { recursive: true });
@@ -78,13 +78,13 @@ describe("the order", () => {
     expect((await failover("--dry-run")).out).toMatch(/^No host serves pool main\. /);
   });
 
-  test("a pool that nobody has begun: no fence is named", async () => {
+  test("names no fence for a pool that no host has begun", async () => {
     for (const host of ["host-a", "host-b", "host-c"]) nodes.follow(host, { fence: null });
     expect((await failover("--to", "host-b", "--yes")).code).toBe(0);
     expect(nodes.toldOf("promote")).toMatchObject([{ to: "host-b", body: { fence: null } }]);
   });
 
-  test("maintenance and dead proxies do not prevent it, nor that a host is far behind", async () => {
+  test("works during a maintenance, with dead proxies, and for a host that is far behind", async () => {
     await nodes.kill("proxy-1");
     nodes.decisions = {
       ...nodes.decisions,
@@ -94,12 +94,12 @@ describe("the order", () => {
     expect((await failover("--to", "host-b", "--yes")).code).toBe(0);
   });
 
-  test("a host that this copy of the file does not have yet is one", async () => {
+  test("accepts a host that this copy of the file lacks", async () => {
     nodes.add("host-d");
     expect((await failover("--to", "host-d", "--yes")).out).toBe("host-d serves pool main in epoch 2");
   });
 
-  test("a host that takes its time is asked again until it serves", async () => {
+  test("asks a slow host again until it serves", async () => {
     const answers = ["accepted", "accepted", "serving"] as const;
     const { ordered } = nodes;
     nodes.ordered = (host, order) => {
@@ -110,7 +110,7 @@ describe("the order", () => {
     expect(nodes.toldOf("promote")).toHaveLength(3);
   });
 
-  test("the host fails after its fence, and another one takes over: it is no success, and it is said who serves", async () => {
+  test("fails and names the new primary if the host fails after its fence and another one takes over", async () => {
     nodes.ordered = (host) => {
       nodes.serve("host-c", 3);
       return {
@@ -127,7 +127,7 @@ describe("the order", () => {
     );
   });
 
-  test("the host fails after its fence, and no other takes over: it is no success", async () => {
+  test("fails if the host fails after its fence and no other one takes over", async () => {
     nodes.serve("host-a", 1);
     nodes.ordered = (host) => {
       nodes.follow("host-b", { role: "fenced", unfit: "fenced: no space" });
@@ -139,7 +139,7 @@ describe("the order", () => {
     expect(shown.err).toContain("host-b: fenced: no space");
   });
 
-  test("another host has fenced meanwhile: it is said who, and nothing else is tried", async () => {
+  test("names another host that has fenced meanwhile, and tries nothing else", async () => {
     nodes.ordered = () => {
       nodes.serve("host-c", 2);
       const fence = nodes.reports.get("host-c")?.pools[0]?.fence ?? null;
@@ -152,7 +152,7 @@ describe("the order", () => {
   });
 });
 
-describe("a refusal comes before anything is changed, with the reason", () => {
+describe("failover stops with the reason, before it changes anything, if", () => {
   afterEach(() => expect(nodes.toldOf("promote")).toEqual([]));
 
   test("the host serves already", async () => {
@@ -189,12 +189,12 @@ describe("a refusal comes before anything is changed, with the reason", () => {
     expect(await failover("--yes")).toMatchObject({ code: 69, err: expect.stringContaining("HS_UNREACHABLE") });
   });
 
-  test("nobody can be asked, and --yes is missing", async () => {
+  test("there is no terminal, and --yes is missing", async () => {
     const shown = await failover();
     expect(shown).toMatchObject({ code: 64, err: expect.stringContaining("--yes") });
   });
 
-  test("whoever is asked says no", async () => {
+  test("the operator says no", async () => {
     const shown = await nodes.run(["failover"], async () => "n");
     expect(shown).toMatchObject({ code: 0, err: expect.stringContaining("Nothing was changed.") });
   });
@@ -204,7 +204,7 @@ describe("a refusal comes before anything is changed, with the reason", () => {
     expect(await failover("--pool", "other", "--yes")).toMatchObject({ code: 64 });
   });
 
-  test("--dry-run", async () => {
+  test("the operator asks for a dry run", async () => {
     expect(JSON.parse((await failover("--dry-run", "--json")).out)).toEqual({
       pool: "main",
       from: null,

@@ -72,8 +72,8 @@ const forecastOf = (kill: readonly string[], spoiled?: Spoiled): PoolForecast =>
 const decided = { by: "ann", atMs: 0, reason: "" };
 const FAILED = { times: 3, atMs: Date.UTC(2026, 4, 17, 10, 42), reason: "the program ended with exit code 1" };
 
-describe("who would take over", () => {
-  test("the preferred one of those that are as far, and why the next comes after it", () => {
+describe("the forecast of the successor names", () => {
+  test("the preferred one of hosts that are equally far, and why the next one comes after it", () => {
     expect(forecastOf(["host-a"])).toMatchObject({
       failsOver: true,
       successor: "host-b",
@@ -112,43 +112,43 @@ describe("who would take over", () => {
     ],
     ["one that was removed", { decisions: { removed: ["host-b"] } }, /removed from the cluster/],
     ["one that does not answer", { silentHost: "host-b" }, /does not answer: refused/],
-  ])("not %s, though it is preferred", (_, spoiled, because) => {
+  ])("another host than %s, though it is preferred", (_, spoiled, because) => {
     const { successor, heirs } = forecastOf(["host-a"], spoiled);
     expect(successor).toBe("host-c");
     expect(heirs.find(({ host }) => host === "host-b")?.because).toMatch(because);
   });
 
-  test("one on which the program fails again and again, if no other host is left", () => {
+  test("a host on which the program fails again and again, if no other host is left", () => {
     const poolB = { program: { state: "fails", failed: FAILED } } as const;
     expect(forecastOf(["host-a", "host-c"], { poolB }).successor).toBe("host-b");
   });
 
-  test("nobody, where the primary lives on", () => {
+  test("no host if the primary lives on", () => {
     const found = forecastOf(["host-b"]);
     expect(found).toMatchObject({ failsOver: false, successor: null, pauses: [] });
     expect(found.heirs).toContainEqual({ host: "host-a", fit: false, because: "it serves" });
     expect(forecastText([found], [])).toMatch(/host-a\s+serves/);
   });
 
-  test("nobody during maintenance, and it says so", () => {
+  test("no host during a maintenance, and says why", () => {
     const found = forecastOf(["host-a"], { decisions: { maintenance: { ...decided, untilMs: null } } });
     expect(found).toMatchObject({ successor: null, remarks: [expect.stringContaining("maintenance")] });
   });
 });
 
-describe("a pool that operators want otherwise", () => {
+describe("the forecast for a pool that operators exported or gave to one host", () => {
   const pools = (more: Partial<PoolDecisions>): Spoiled => ({
     decisions: { pools: { ...NO_POOL_DECISIONS, ...more } },
   });
 
-  test("nobody, for one that is exported, and nobody goes on serving it", () => {
+  test("names neither a successor nor a primary of an exported pool", () => {
     const found = forecastOf(["host-a"], pools({ exported: [{ pool: "main", ...decided }] }));
     expect(found).toMatchObject({ primary: null, failsOver: false, successor: null });
     expect(found.remarks).toEqual(["it should not be served: the pool was exported by ann"]);
     expect(forecastText([found], [])).toContain("pool main: it is not served, and no host would take it over");
   });
 
-  test("nobody, for one that a host served alone which dies; it alone, where another one dies", () => {
+  test("names no successor if the only host dies, and keeps that host if another one dies", () => {
     const alone = pools({ alone: [{ pool: "main", host: "host-a", ...decided }] });
     const found = forecastOf(["host-a"], alone);
     expect(found).toMatchObject({ failsOver: true, successor: null });
@@ -159,7 +159,7 @@ describe("a pool that operators want otherwise", () => {
   });
 });
 
-describe("whether the proxies that are left agree", () => {
+describe("the forecast of the proxies' agreement", () => {
   test.each<[string, readonly string[], Spoiled, object]>([
     ["all", ["host-a"], {}, { reached: true, byStandby: false, living: 3, needed: 2 }],
     ["two of three", ["host-a", "proxy-1"], {}, { reached: true, byStandby: false, living: 2 }],
@@ -183,12 +183,12 @@ describe("whether the proxies that are left agree", () => {
     expect(forecastOf(kill, spoiled).agreement).toMatchObject(agreement);
   });
 
-  test("where nobody is left to order, nobody serves", () => {
+  test("says that no host serves if no proxy is left to give an order", () => {
     expect(forecastOf(["host-a", "proxy-1"], { proxies: 1 }).successor).toBeNull();
   });
 });
 
-describe("how long writes would wait", () => {
+describe("the forecast of how long writes would wait", () => {
   test("is the sum of its parts: a killed process is noticed at once, a lost machine by silence", () => {
     const [process, machine] = forecastOf(["host-a"]).pauses;
     expect(process).toMatchObject({
@@ -234,7 +234,7 @@ describe("how long writes would wait", () => {
   });
 });
 
-test("a killed proxy is a way in that is gone, and the others are named", () => {
+test("the forecast counts a killed proxy as a lost entrance, and names the others", () => {
   const config = clusterOf(2);
   expect(proxyAddressTexts(config, new Set(["proxy-1"]))).toEqual([
     expect.stringMatching(/10\.0\.0\.1:8080 lose.*10\.0\.0\.2:8080 would/),

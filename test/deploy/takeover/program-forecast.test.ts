@@ -11,7 +11,7 @@ const successor = "host-b" as NodeId;
 const answers = { state: "answers" } as const;
 const from = (primary: ProgramReport | null): ProgramReports => ({ primary, successor: null });
 
-test("its last start on the successor counts, or else the longest one", () => {
+test("the forecast takes the last start of a program on the successor, or else the longest one", () => {
   const starts = [
     { host: "host-a", ms: 9000 },
     { host: "host-b", ms: 400 },
@@ -23,7 +23,7 @@ test("its last start on the successor counts, or else the longest one", () => {
   expect(forecastProgram(pool, successor, from({ ...answers, starts: starts.slice(0, 1) })).start?.ms).toBe(9000);
 });
 
-test("a start that takes longer than clients may wait, or that nobody knows, is no silent surprise", () => {
+test("the forecast warns of a start that takes longer than clients may wait, or whose time is unknown", () => {
   const starts = [{ host: "host-b", ms: 39_000 }];
   expect(forecastProgram(pool, successor, from({ ...answers, starts })).remarks).toEqual([
     "the program starts slowly: its last start on host-b took 39 s. Requests wait for it, but clients may give up. Let standbys start it in advance; see docs/servers.md, Starting in advance",
@@ -32,7 +32,7 @@ test("a start that takes longer than clients may wait, or that nobody knows, is 
   expect(forecastProgram({ run: null, park }, successor, from(null))).toEqual({ start: null, remarks: [] });
 });
 
-test("nobody waits for a program that the successor has started in advance", () => {
+test("the forecast counts no wait for a program that the successor has started in advance", () => {
   const starts = [{ host: "host-b", ms: 39_000 }];
   const found = forecastProgram(pool, successor, { primary: { ...answers, starts }, successor: answers });
   expect(found).toMatchObject({ start: { ms: 0 }, remarks: [] });

@@ -16,7 +16,7 @@ afterEach(() => nodes.stop());
 
 const switchover = (...args: string[]) => nodes.run(["switchover", ...args]);
 
-test("whoever serves is told who wants it and why; a host that this copy of the file does not have yet is one", async () => {
+test("switchover tells the primary the operator and the reason, and accepts a host that this copy of the file lacks", async () => {
   nodes.add("host-d");
   expect((await switchover("--to", "host-d", "--reason", "new disks")).out).toContain(
     "host-d serves pool main in epoch 2",
@@ -25,12 +25,12 @@ test("whoever serves is told who wants it and why; a host that this copy of the 
   expect(nodes.toldOf("handover")).toMatchObject([{ to: "host-a", body }]);
 });
 
-test("--dry-run says how long writes would wait", async () => {
+test("switchover --dry-run says how long writes would wait", async () => {
   expect((await switchover("--dry-run")).out).toContain("from host-a to host-b; writes would wait for about 5 ms");
   expect(nodes.toldOf("handover")).toMatchObject([{ body: { to: null, dryRun: true } }]);
 });
 
-test("--dry-run counts the schema entries of the next host, of which an older primary knows nothing", async () => {
+test("switchover --dry-run counts the schema entries of the next host, of which an older primary knows nothing", async () => {
   const standby = nodes.reports.get("host-b")?.pools[0];
   nodes.report("host-b", { ...standby, entriesMs: 30_000 });
   expect((await switchover("--dry-run")).out).toContain("writes would wait for about 30005 ms");
@@ -38,7 +38,7 @@ test("--dry-run counts the schema entries of the next host, of which an older pr
   expect((await switchover("--dry-run")).err).toContain("host-b: it still tries schema entry long");
 });
 
-test("--dry-run promises no short pause while the vault is full", async () => {
+test("switchover --dry-run promises no short pause while the vault is full", async () => {
   const serving = nodes.reports.get("host-a")?.pools[0];
   nodes.report("host-a", { ...serving, writesRefused: "HS_VAULT_FULL: 7 bytes are free" });
   const { out } = await switchover("--dry-run");
@@ -48,7 +48,7 @@ test("--dry-run promises no short pause while the vault is full", async () => {
   expect(answer).toMatchObject({ pauseMs: 5, writesRefused: expect.stringContaining("HS_VAULT_FULL") });
 });
 
-test("it is waited for as long as a takeover may take here: who gave up before would not know what became of it", async () => {
+test("switchover waits as long as a takeover may take, so that it learns the outcome", async () => {
   const waited: number[] = [];
   const after: typeof systemClock.after = (delayMs, run) => {
     waited.push(delayMs);
@@ -58,7 +58,7 @@ test("it is waited for as long as a takeover may take here: who gave up before w
   expect(Math.max(...waited)).toBeGreaterThan(30 * 60_000);
 });
 
-test("a host that runs a long schema entry is waited for, although the old primary has given up", async () => {
+test("switchover waits for a host that runs a long schema entry, although the old primary has given up", async () => {
   nodes.refuses = () => {
     nodes.follow("host-a");
     nodes.report("host-b", { role: "taking-over", work: { what: "runs schema entry orders", forMs: 12_000 } });
@@ -69,7 +69,7 @@ test("a host that runs a long schema entry is waited for, although the old prima
   expect([code, out]).toEqual([0, expect.stringContaining("host-b serves pool main in epoch 2")]);
 });
 
-test("a host that has just started is waited for", async () => {
+test("switchover waits for a host that has just started", async () => {
   const known = nodes.reports.get("host-b");
   nodes.reports.set("host-b", { ...known!, pools: [], opening: ["main"] });
   setTimeout(() => nodes.reports.set("host-b", known!), 700);
@@ -77,19 +77,19 @@ test("a host that has just started is waited for", async () => {
   expect(nodes.reports.get("host-b")).toMatchObject({ pools: [{ pool: "main" }] });
 });
 
-test("a handover that was refused stays refused if no host works on it", async () => {
+test("switchover reports a refused handover if no host works on it", async () => {
   nodes.refuses = () => true;
   expect(await switchover()).toMatchObject({ code: 69, err: expect.stringContaining("HS_HANDOVER_REFUSED") });
 });
 
-test("there is no such host, nobody serves: nothing is asked for", async () => {
+test("switchover asks for no handover to an unknown host, or while no host serves", async () => {
   expect(await switchover("--to", "host-d")).toMatchObject({ code: 64 });
   nodes.follow("host-a");
   expect(await switchover()).toMatchObject({ code: 69, err: expect.stringContaining("HS_POOL_UNSERVED") });
   expect(nodes.toldOf("handover")).toEqual([]);
 });
 
-test("without a primary it is said that failover is the way, as during a maintenance", async () => {
+test("switchover without a primary names failover as the way, as during a maintenance", async () => {
   await nodes.kill("host-a");
   const { code, err } = await switchover();
   expect([code, err]).toEqual([
@@ -104,7 +104,7 @@ test("without a primary it is said that failover is the way, as during a mainten
   expect((await switchover()).err).not.toContain("hotspare failover");
 });
 
-describe("a pool that runs a server", () => {
+describe("switchover of a pool that runs a server", () => {
   const RUNS = `pools: [{ id: main, run: "node server.js", data: ./shop, park: { wait: 1s } }]`;
   beforeEach(async () => {
     await nodes.stop();
@@ -126,7 +126,7 @@ describe("a pool that runs a server", () => {
   };
   const FAILED = { times: 3, atMs: 0, reason: "the program ended with exit code 3" };
 
-  test("--dry-run counts the start of the server, and says where it failed before", async () => {
+  test("counts the start of the server in a dry run, and says where it failed before", async () => {
     const { fence } = nodes.reports.get("host-a")?.pools[0] ?? {};
     const program: ProgramReport = { state: "answers", starts: [{ host: "host-b", ms: 2000 }] };
     nodes.report("host-a", { role: "primary", serving: true, fence: fence ?? null, program });
@@ -137,7 +137,7 @@ describe("a pool that runs a server", () => {
     expect(out).toMatch(/host-c +fit .*its program failed 3 times there, last at 1970-01-01/);
   });
 
-  test("it is waited for until the server answers", async () => {
+  test("waits until the server answers", async () => {
     let answers = false;
     nodes.handedOver = () => {
       starts();
@@ -178,7 +178,7 @@ describe("a pool that runs a server", () => {
       () => starts({ workerProblem: "the program ended with exit code 4" }),
       /did not answer: the program ended with exit code 4. host-b still tries to start it/,
     ],
-  ])("it fails if %s", async (_, handedOver, expected) => {
+  ])("fails if %s", async (_, handedOver, expected) => {
     nodes.handedOver = handedOver;
     expect(await switchover("--to", "host-b")).toMatchObject({ code: 69, err: expect.stringMatching(expected) });
   });

@@ -39,7 +39,7 @@ test.each([
   ["10 monkeys ago", expect.stringMatching(/^Expected/)],
   ["noon", expect.stringMatching(/^Expected/)],
   ["", expect.stringMatching(/^Expected/)],
-])("%j at noon is %s", (text, expected) => {
+])("the past time %j, read at noon, is %s", (text, expected) => {
   expect(read(text, "2026-12-22T11:00:00Z")).toEqual(expected);
 });
 
@@ -51,11 +51,11 @@ test.each([
   ["01:59", "2026-03-29T12:00:00Z", "2026-03-29T00:59:00.000Z"],
   ["02:30", "2026-03-29T12:00:00Z", "Clocks were set forward on 2026-03-29, and never showed 02:30"],
   ["03:00", "2026-03-29T12:00:00Z", "2026-03-29T01:00:00.000Z"],
-])("%s around a night in which clocks change, at %s, is %s", (text, now, expected) => {
+])("the past time %s, read around a night in which clocks change, at %s, is %s", (text, now, expected) => {
   expect(read(text, now)).toBe(expected);
 });
 
-test("whatever somebody writes is a past time or a problem, and a written time is found again", () => {
+test("any text is read as a past time or a problem, and a written time is read back", () => {
   const zones = fc.constantFrom("Europe/Berlin", "America/New_York", "Asia/Kolkata", "Australia/Lord_Howe", "UTC");
   const pieces = fc.constantFrom(
     "10:42",

@@ -8,7 +8,7 @@ function terminal(): { readonly input: PassThrough; readonly questions: Question
   return { input, questions: new Questions(input, new PassThrough().resume()) };
 }
 
-test("answers that were typed ahead are those to the next questions", async () => {
+test("a prompt takes answers that were typed ahead for its next questions", async () => {
   const { input, questions } = terminal();
   const first = questions.ask("one? ");
   input.write("1\n2\n\n");
@@ -18,7 +18,7 @@ test("answers that were typed ahead are those to the next questions", async () =
   questions.close();
 });
 
-test("an answer may come in pieces", async () => {
+test("a prompt accepts an answer that comes in pieces", async () => {
   const { input, questions } = terminal();
   const asked = questions.ask("name? ");
   input.write("sh");
@@ -27,7 +27,7 @@ test("an answer may come in pieces", async () => {
   questions.close();
 });
 
-test("who leaves without an answer has not agreed, now and later", async () => {
+test("a prompt takes the end of the input for a no, also for later questions", async () => {
   const { input, questions } = terminal();
   const asked = questions.ask("sure? ");
   input.end();

@@ -96,7 +96,7 @@ describe("a pool of another vault", () => {
     expect(filesBelow(source.directory)).toEqual(before);
   });
 
-  test("--json, by its folder, to a host, and --no-wait", async () => {
+  test("is attached by its folder, to a named host, with --json and --no-wait", async () => {
     const from = ["--from", source.folder, "--route", "orders.example.org"];
     const shown = await attach(...from, "--to", "host-c", "--json");
     expect(JSON.parse(shown.out)).toEqual({
@@ -127,7 +127,7 @@ describe("a pool of another vault", () => {
     expect(other.out).toBe("pool search is attached");
   });
 
-  test("dry: it is verified and told, nothing is written or decided", async () => {
+  test("is verified and described in a dry run, which writes and decides nothing", async () => {
     const shown = await attachFrom(...NEW, "--dry-run");
     expect([shown.code, shown.out]).toEqual([0, expect.stringContaining("16 files would be copied")]);
     expect(shown.err).toContain("Nothing was changed.");
@@ -141,7 +141,7 @@ describe("a pool of another vault", () => {
     });
   });
 
-  test("interrupted by Ctrl-C: nothing is decided, nobody listens any more, and the next run goes on", async () => {
+  test("is not attached after Ctrl-C, and the next run continues", async () => {
     const listening = process.listenerCount("SIGINT");
     let puts = 0;
     beforeCalls("put", () => {
@@ -158,7 +158,7 @@ describe("a pool of another vault", () => {
     expect(JSON.parse(again.out)).toMatchObject({ state: "serving", carried: { written: FILES - 3 } });
   });
 
-  test("what was decided meanwhile is no conflict; a pool of that name that came meanwhile stays alone", async () => {
+  test("is attached despite other decisions meanwhile, but leaves a pool of the same name alone that came meanwhile", async () => {
     let meanwhile = ["add", "search", "--route", "/search", "--no-wait"];
     beforeCalls("sync", async () => {
       if (meanwhile.length > 0) expect((await nodes.run(["pool", ...meanwhile.splice(0)])).code).toBe(0);
@@ -211,7 +211,7 @@ describe("a pool that went away from here by an export", () => {
     expect(told().length).toBe(2);
   });
 
-  test("is not another one than it was, and not while a host has a part in it", async () => {
+  test("is refused if it is another pool than it was, or while a host has a part in it", async () => {
     const other = await attachFrom("--pool", "main", "--route", "/other");
     expect([other.code, other.err]).toEqual([69, expect.stringContaining("with another application, other routes")]);
     owners["orders"] = "host-a";
@@ -220,7 +220,7 @@ describe("a pool that went away from here by an export", () => {
     expect((await attachFrom("--pool", "main")).err).toContain("HS_OPERATION_BUSY");
   });
 
-  test("and was forgotten is added like a new one", async () => {
+  test("is added like a new one if it was forgotten", async () => {
     await nodes.run(["pool", "forget", "orders", "--yes"]);
     delete owners["orders"];
     report();
@@ -229,7 +229,7 @@ describe("a pool that went away from here by an export", () => {
   });
 });
 
-describe("refused before anything is copied", () => {
+describe("pool attach refuses before it copies anything:", () => {
   const cases: readonly (readonly [string, readonly string[], number, string])[] = [
     ["nothing said of a new one", ["--pool", "main"], 64, "Use --route"],
     ["a route that another has", ["--pool", "main", "--route", "/users"], 69, "found /users of both"],
@@ -256,7 +256,7 @@ describe("refused before anything is copied", () => {
     expect([here("users"), told()]).toEqual([[], []]);
   });
 
-  test("older programs, and nobody who answers", async () => {
+  test("older programs, and a cluster in which no host answers", async () => {
     nodes.older.add("host-b").add("proxy-1");
     report();
     expect((await attachFrom(...NEW)).err).toContain("the program of host-b, proxy-1 is too old");

@@ -112,7 +112,7 @@ describe("a pool that rests", () => {
     expect(hashImage(followed.file)).toBe(hashImage((await follow(source.vault)).file));
   });
 
-  it("without a checkpoint, with its whole journal", async () => {
+  it("is carried over with its whole journal if it has no checkpoint", async () => {
     source = await RestingPool.whole(fresh("uncleaned"));
     expect(await transfer()).toMatchObject({ records: 6, checkpoints: 0, written: 6 });
     expect((await follow(target.vault)).head).toEqual(source.chain.head);
@@ -142,14 +142,14 @@ describe("a pool that rests", () => {
     expect(Math.max(...ranges)).toBeLessThanOrEqual(4 * 1024 * 1024);
   });
 
-  it("a second time writes nothing", async () => {
+  it("needs no write when it is carried over a second time", async () => {
     await transfer();
     const before = filesBelow(target.folder);
     expect(await transfer()).toMatchObject({ records: 8, written: 0 });
     expect(filesBelow(target.folder)).toEqual(before);
   });
 
-  it("under another name: the same records and checkpoints, and receipts that name the new one", async () => {
+  it("keeps its records and checkpoints under another name, and its receipts get the new name", async () => {
     const orders = parsePoolId("orders");
     await transfer({ pool: orders });
     const [from, to] = [poolFiles(source.directory), poolFiles(target.directory, "orders")];
@@ -299,7 +299,7 @@ describe("a pool that is not right, or does not rest, is refused before anything
     expect(existsSync(join(target.directory, "pools/twin"))).toBe(false);
   });
 
-  it("somebody who serves it over there meanwhile", async () => {
+  it("a pool that a host serves over there meanwhile", async () => {
     const serving = source.chain.fence("host-c");
     const progress = (text: string): void => {
       if (text.startsWith("copying")) void source.vault.put(recordName(POOL, slot(13)), serving.bytes);
@@ -310,8 +310,8 @@ describe("a pool that is not right, or does not rest, is refused before anything
   });
 });
 
-describe("what is in this vault already under its name", () => {
-  it("with other contents is named before anything is written", async () => {
+describe("a transfer into a vault that has files under the pool's name", () => {
+  it("names a file with other contents before it writes anything", async () => {
     await target.vault.put(recordName(POOL, slot(10)), Buffer.from("something else"));
     const before = poolFiles(target.directory);
     expect(await codeOf(transfer())).toMatch(
@@ -320,7 +320,7 @@ describe("what is in this vault already under its name", () => {
     expect(poolFiles(target.directory)).toEqual(before);
   });
 
-  it("an image with other contents is named, too", async () => {
+  it("names an image with other contents, too", async () => {
     const name = readdirSync(join(source.folder, "checkpoints")).find((found) => found.endsWith(".zst"))!;
     mkdirSync(join(target.folder, "checkpoints"), { recursive: true });
     cpSync(join(source.folder, "checkpoints", name), join(target.folder, "checkpoints", name));
@@ -329,7 +329,7 @@ describe("what is in this vault already under its name", () => {
     expect(Object.keys(poolFiles(target.directory))).toEqual([`checkpoints/${name}`]);
   });
 
-  it("beside what is carried over: a pool that went on here is not cleaned up after", async () => {
+  it("cleans nothing up after a pool that went on here", async () => {
     await transfer();
     const fence = source.chain.fence("host-x");
     await target.vault.put(recordName(POOL, slot(13)), fence.bytes);
@@ -340,7 +340,7 @@ describe("what is in this vault already under its name", () => {
     expect(existsSync(join(target.directory, recordName(POOL, slot(8))))).toBe(false);
   });
 
-  it("and is of a file that the other cluster has deleted since does not stop the pool from coming back", async () => {
+  it("accepts a file that the other cluster has deleted since", async () => {
     const deleted = contentName(POOL, { sha256: sha256("a film"), epoch: epoch(1), number: 7 });
     await target.vault.put(deleted, Buffer.from("a film"));
     expect(await transfer({ dryRun: true })).toMatchObject({ contents: 2, written: 16 });
@@ -348,7 +348,7 @@ describe("what is in this vault already under its name", () => {
     expect((await follow(target.vault)).head).toEqual(source.chain.head);
   });
 
-  it("that another program writes meanwhile", async () => {
+  it("notices a file that another program writes meanwhile", async () => {
     const late = new FaultyVault(target.vault);
     const first = recordName(POOL, slot(1));
     let written = false;
@@ -461,7 +461,7 @@ describe("a transfer that is cut short after any put", () => {
   });
 });
 
-describe("after it", () => {
+describe("after a transfer", () => {
   it("the former primary, asleep since before its release, finds its slot taken here and there", async () => {
     await transfer();
     const asleep = new RestingPool(fresh("asleep"));

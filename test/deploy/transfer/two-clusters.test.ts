@@ -41,7 +41,7 @@ async function endOf(nodes: Nodes, pool: string): Promise<object> {
   return { ...(record.kind === "release" ? record.release : { kind: record.kind }), checkpoint: checkpoints[0]?.slot };
 }
 
-test("documents, epochs and history go on; the old cluster refuses and adds nothing", async () => {
+test("a pool that moves to another cluster keeps documents, epochs and history, and the old cluster refuses it", async () => {
   const [old, next] = await Promise.all([cluster({}), cluster({ hostNames: "x" })]);
   expect(await put(old, "/spaces/shop", { title: "Shop" })).toBe(201);
   for (let n = 0; n < 5; n += 1) expect(await put(old, `/spaces/shop/documents/order-${n}`, { n })).toBe(201);

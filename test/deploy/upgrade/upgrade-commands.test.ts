@@ -109,7 +109,7 @@ describe("upgrade check", () => {
     expect([code, err]).toEqual([69, expect.stringContaining("HS_UPGRADE_WAITS")]);
   });
 
-  test("as JSON", async () => {
+  test("prints its result as JSON", async () => {
     const shown = JSON.parse((await run("check", "--json")).out) as unknown;
     expect(shown).toMatchObject({
       own: { program: report.version, records: RECORD_FORMATS },
@@ -164,7 +164,7 @@ describe("upgrade finish", () => {
     ]);
   });
 
-  test("only the pool that is named; as JSON", async () => {
+  test("raises only the pool that is named, and prints JSON", async () => {
     writeConfig((server.server.address() as AddressInfo).port, ["main", "other"]);
     const { out } = await run("finish", "--pool", "other", "--json");
     const pool = { pool: "other", host: HOST, from: 1, to: 2, raised: true, slot: 13 };
@@ -178,7 +178,7 @@ describe("upgrade finish", () => {
     expect(asked).toEqual([{ pool: "main", dryRun: true }]);
   });
 
-  test("where that is so already, says so", async () => {
+  test("says so if the upgrade is finished already", async () => {
     finish = () => ({ from: 2, to: 2, raised: false, slot: 0 });
     expect((await run("finish")).out).toContain("is already written in version 2");
   });

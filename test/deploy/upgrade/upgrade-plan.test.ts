@@ -67,8 +67,8 @@ const plan = (...nodes: readonly NodeVersions[]): UpgradePlan => planUpgrade(nod
 const steps = (found: UpgradePlan): readonly string[] =>
   found.steps.map((step) => (step.type === "update" ? step.node : `finish ${step.pool} ${step.from}-${step.to}`));
 
-describe("what is left to do", () => {
-  test("standbys first, who serves after them, proxies, and what older programs cannot read last", () => {
+describe("the plan of an upgrade", () => {
+  test("has standbys first, then primaries, then proxies, and last what older programs cannot read", () => {
     const found = plan(primary("host-a", OLD), host("host-b", {}, OLD), host("host-c", {}, OLD), proxy("proxy-1", OLD));
     expect(steps(found)).toEqual(["host-b", "host-c", "host-a", "proxy-1", "finish main 1-2"]);
     expect(found.steps[2]).toMatchObject({ serves: ["main"] });
@@ -83,12 +83,12 @@ describe("what is left to do", () => {
     },
   );
 
-  test("a pool that such proxies keep from being served is no obstacle to their upgrade", () => {
+  test("upgrades proxies although they keep a pool from being served", () => {
     const found = plan(host("host-a", { entriesMs: 30_000 }), host("host-b", {}), proxy("proxy-1", OLD));
     expect([steps(found), found.inTheWay]).toEqual([["proxy-1"], []]);
   });
 
-  test("first of all a host that an old program keeps out of a pool since the upgrade was finished", () => {
+  test("begins with a host that an old program keeps out of a pool since the upgrade was finished", () => {
     const alarm = "HS_VAULT_FORMAT: record 7 has format version 2, but this program reads 1";
     const found = plan(primary("host-a", {}, { format: 2 }), host("host-b", {}, OLD), host("host-c", { alarm }, OLD));
     expect(steps(found)).toEqual(["host-c", "host-b"]);
@@ -99,28 +99,28 @@ describe("what is left to do", () => {
     ["another version", { program: "0.1.0" }],
     ["the same version, which reads less", { records: { min: 1, max: 1 } }],
     ["the same version, which speaks less", { protocol: { min: 1, max: 1 } }],
-  ])("a node with %s is to be updated", (_, more) => {
+  ])("updates a node with %s", (_, more) => {
     expect(steps(plan(primary("host-a"), host("host-b", {}, more)))).toEqual(["host-b", "finish main 1-2"]);
   });
 
-  test("nothing, once every node is new and the pool is written in the newest version", () => {
+  test("is empty once every node is new and the pool is written in the newest version", () => {
     const found = plan(primary("host-a", {}, { format: 2 }), host("host-b", { format: 2 }), proxy("proxy-1"));
     expect([found.steps, found.inTheWay]).toEqual([[], []]);
   });
 
-  test("a pool that its primary says nothing of is written in the first version", () => {
+  test("assumes the first version for a pool whose primary reports none", () => {
     const { format: _, ...report } = POOL;
     expect(plan(host("host-a", {}, { pools: [report] }), host("host-b", {})).pools).toMatchObject([{ format: 1 }]);
   });
 
-  test("of two that say they serve, the one of the newest epoch is the primary", () => {
+  test("takes the host with the newest epoch for the primary if two say that they serve", () => {
     const fence = POOL.fence && { ...POOL.fence, epoch: 9 };
     const found = plan(primary("host-a"), primary("host-b", {}, { fence, format: 2 }));
     expect(found.pools).toEqual([{ pool: "main", primary: "host-b", format: 2 }]);
   });
 });
 
-describe("what stands in the way", () => {
+describe("the obstacles of an upgrade include", () => {
   test.each<[string, readonly NodeVersions[], string]>([
     ["a host that is down", [primary("host-a"), silent("host-b")], "host-b does not answer (refused: nobody listens)"],
     [
@@ -169,7 +169,7 @@ describe("what stands in the way", () => {
     expect(inTheWay.filter((obstacle) => obstacle.includes(text))).toHaveLength(1);
   });
 
-  test("not who would follow, while it is another's turn", () => {
+  test("no missing successor of a host whose turn has not come", () => {
     const found = plan(primary("host-a", OLD), host("host-b", { role: "restoring" }, OLD));
     expect([found.steps[0], found.inTheWay]).toMatchObject([{ node: "host-b" }, []]);
   });

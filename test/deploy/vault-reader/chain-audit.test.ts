@@ -56,8 +56,8 @@ function lateFence(...records: readonly RecordLookup[]): RecordLookup {
 const codes = ({ problems }: ChainReport): readonly string[] => problems.map(({ code }) => code);
 const invalid: RecordLookup = { type: "invalid", reason: "its checksum is wrong" };
 
-describe("a whole journal", () => {
-  test("is followed to its head", () => {
+describe("the audit of a whole journal", () => {
+  test("follows it to its head", () => {
     const one = history();
     expect(audit(one)).toMatchObject({
       records: 9,
@@ -69,14 +69,14 @@ describe("a whole journal", () => {
     });
   });
 
-  test("that is empty is right, and so is one that a checkpoint alone stands for", () => {
+  test("accepts an empty one, and one that a checkpoint alone stands for", () => {
     const one = history();
     one.records.clear();
     expect(audit(one)).toMatchObject({ records: 0, first: null, head: null, problems: [] });
     expect(audit(one, [9])).toMatchObject({ head: one.heads.get(9), gaps: [{ from: 1, to: 9, coveredBy: 9 }] });
   });
 
-  test("that was cleaned keeps its fences, and its gaps are covered", () => {
+  test("accepts a cleaned one that keeps its fences, and whose gaps are covered", () => {
     const one = history();
     for (const at of [2, 3, 5]) one.records.delete(at);
     const report = audit(one, [6, 9]);
@@ -94,8 +94,8 @@ describe("a whole journal", () => {
   });
 });
 
-describe("void fences", () => {
-  test("in a cleaned place are told, and are no fault", () => {
+describe("the audit of void fences", () => {
+  test("reports them in a cleaned place, as no fault", () => {
     const one = history();
     const late = lateFence(one.records.get(1)!);
     for (const at of [2, 3]) one.records.delete(at);
@@ -105,7 +105,7 @@ describe("void fences", () => {
     expect(report).toMatchObject({ problems: [], gaps: [{ from: 3, to: 3, coveredBy: 6 }], head: one.chain.head });
   });
 
-  test("right before a record of history are told, and that record is no fault", () => {
+  test("reports them right before a record of history, and that record is no fault", () => {
     const one = history();
     const late = lateFence(one.records.get(1)!, one.records.get(2)!);
     one.records.delete(2);
@@ -115,15 +115,15 @@ describe("void fences", () => {
     expect(report.problems).toEqual([]);
   });
 
-  test("that no checkpoint explains are a missing record", () => {
+  test("reports a missing record if no checkpoint explains them", () => {
     const one = history();
     one.records.set(3, lateFence(one.records.get(1)!, one.records.get(2)!));
     expect(codes(audit(one))).not.toEqual([]);
   });
 });
 
-describe("what is not right", () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("a damaged record at slot %i is named", (at) => {
+describe("the audit of a faulty journal", () => {
+  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])("names a damaged record at slot %i", (at) => {
     const one = history();
     one.records.set(at, invalid);
     const [first] = audit(one, [9]).problems;
@@ -131,7 +131,7 @@ describe("what is not right", () => {
     expect(first?.message).toContain(String(at).padStart(16, "0"));
   });
 
-  test.each([2, 3, 5, 6, 7])("a deleted record at slot %i is named, unless a checkpoint covers it", (at) => {
+  test.each([2, 3, 5, 6, 7])("names a deleted record at slot %i, unless a checkpoint covers it", (at) => {
     const one = history();
     one.records.delete(at);
     expect(audit(one).problems).toMatchObject([{ code: "HS_RECORD_MISSING", details: { slot: at } }]);
@@ -139,13 +139,16 @@ describe("what is not right", () => {
     expect(audit(one, [at]).problems).toEqual([]);
   });
 
-  test.each([1, 4, 8])("a deleted fence at slot %i is named, also below a checkpoint: none is ever deleted", (at) => {
-    const one = history();
-    one.records.delete(at);
-    expect(codes(audit(one, [9]))).toEqual(["HS_RECORD_INVALID"]);
-  });
+  test.each([1, 4, 8])(
+    "names a deleted fence at slot %i, also below a checkpoint, because fences are never deleted",
+    (at) => {
+      const one = history();
+      one.records.delete(at);
+      expect(codes(audit(one, [9]))).toEqual(["HS_RECORD_INVALID"]);
+    },
+  );
 
-  test("a record of another history is named", () => {
+  test("names a record of another history", () => {
     const one = history();
     const other = new Chain();
     other.follow((one.records.get(1) as RecordLookup & { type: "record" }).sealed);
@@ -157,7 +160,7 @@ describe("what is not right", () => {
     });
   });
 
-  test("a checkpoint of another history is named", () => {
+  test("names a checkpoint of another history", () => {
     const one = history();
     const strange = { ...one.heads.get(6)!, hash: one.heads.get(5)!.hash };
     const chain = new ChainAudit(POOL, [strange]);
@@ -165,7 +168,7 @@ describe("what is not right", () => {
     expect(codes(chain.finish())).toEqual(["HS_CHECKPOINT_INVALID"]);
   });
 
-  test("a record of a newer format is named as such, not as damage", () => {
+  test("names a record of a newer format as such, and not as damage", () => {
     const one = history();
     one.records.set(5, { type: "newer", version: 2 });
     expect(codes(audit(one, [5]))).toEqual(["HS_VAULT_FORMAT"]);

@@ -27,7 +27,7 @@ async function journal(...terms: readonly number[]): Promise<{ readonly vault: V
   return counted;
 }
 
-test("a long journal without a checkpoint is not read record by record", async () => {
+test("the history of fences does not read a long journal without a checkpoint record by record", async () => {
   const counted = await journal(700, 0, 0, 900, 400);
   const { fences, broken } = await fenceHistory({ vault: counted.vault, pool: POOL });
   expect(broken).toBeNull();
@@ -48,13 +48,13 @@ test.each([
   { terms: [3, 0], newest: 5 },
   { terms: [3, 1], newest: 5 },
   { terms: [0, 6], newest: 2 },
-])("the newest fence is found wherever it is: $terms", async ({ terms, newest }) => {
+])("the history of fences finds the newest fence wherever it is: $terms", async ({ terms, newest }) => {
   const { vault } = await journal(...terms);
   const { fences, broken } = await fenceHistory({ vault, pool: POOL });
   expect([fences[0]?.slot, fences.length, broken]).toEqual([newest, terms.length, null]);
 });
 
-test("a missing record is named, and the fences before it are shown", async () => {
+test("the history of fences names a missing record, and shows the fences before it", async () => {
   const { vault } = await journal(3, 3, 3);
   await vault.remove(recordName(POOL, 7 as never));
   const { fences, broken } = await fenceHistory({ vault, pool: POOL });

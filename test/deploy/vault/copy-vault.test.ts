@@ -86,7 +86,7 @@ it("a second run finds everything there; a pool that may be served is refused, a
   expect(same.err).toContain("the same vault");
 });
 
-it("whoever is interrupted has one vault that can be served at most: the old one is sealed before anything is copied", async () => {
+it("vault copy seals the old vault before it copies, so that an interruption leaves at most one vault that can be served", async () => {
   await run("init", "--yes", "--config", path("bucket"));
   store.trouble("PUT", { type: "before", status: 403, code: "AccessDenied" });
   expect((await copy("old", "bucket")).err).toContain("HS_VAULT_UNWRITABLE");

@@ -88,7 +88,7 @@ it("a host that follows in that time is not cut off: nothing is decided, and not
   expect([revisions(from), revisions(to)]).toEqual([[], []]);
 });
 
-it("a host that lives is named", async () => {
+it("vault copy names a host that lives", async () => {
   let tick = 0;
   const live = (): Promise<void> =>
     writeHostStatusFile(old.vault, {
@@ -110,7 +110,7 @@ it("a host that was about to fence, and slept until the vault was copied, finds 
   expect(await put(fence)).toEqual({ type: "exists" });
 });
 
-it("one that wakes up while the vault is sealed is first, or too late: there are never two histories", async () => {
+it("a host that wakes up while the vault is sealed is first or too late, so that there are never two histories", async () => {
   const fence = old.chain.fence("host-a");
   // Between the decision and the record that closes the pool.
   const real = from.vault.put.bind(from.vault);
@@ -129,7 +129,7 @@ it("one that wakes up while the vault is sealed is first, or too late: there are
   expect(readdirSync(to.directory)).not.toContain("pools");
 });
 
-it("hosts follow on behind the record that closes it, with what they have, and one serves", async () => {
+it("hosts follow past the record that closes a pool, with the data that they have, and one serves", async () => {
   const cluster = new Cluster();
   const open = async (): Promise<readonly Replica[]> => [
     await cluster.start("host-a", { first: true }),
@@ -152,7 +152,7 @@ it("hosts follow on behind the record that closes it, with what they have, and o
   }
 });
 
-it("the time is that of two takeovers, and enough to see a host that lives", () => {
+it("vault copy waits as long as two takeovers take, and long enough to see a host that lives", () => {
   const health = { failures: 3, intervalMs: 250 } as never;
   expect(successorTimeoutMs({ takeover: { timeoutMs: 10_000, finishMs: 0 }, health })).toBe(20_000);
   expect(successorTimeoutMs({ takeover: { timeoutMs: 100, finishMs: 0 }, health })).toBe(4000);

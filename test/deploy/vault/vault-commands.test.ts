@@ -175,7 +175,7 @@ describe("a vault that is not what it should be ends each command with one line 
     expect(readdirSync(cluster.folder, { recursive: true })).toEqual(before);
   });
 
-  test("not writable", async () => {
+  test("if it is not writable", async () => {
     const cluster = await Cluster.make();
     for (const path of [folder, cluster.folder, cluster.vault]) chmodSync(path, 0o555);
     chmodSync(cluster.file, 0o444);
@@ -190,7 +190,7 @@ describe("a vault that is not what it should be ends each command with one line 
     ]);
   });
 
-  test("looked at through a mount point that a host has for itself", async () => {
+  test("if it is read through a mount point that a host has for itself", async () => {
     const cluster = await Cluster.make();
     renameSync(cluster.vault, join(cluster.folder, "mounted"));
     replaceIn(cluster.file, /id: host-b,/, "id: host-b, vault: ./mounted,");
@@ -223,7 +223,7 @@ describe("vault check", () => {
 });
 
 describe("vault verify", () => {
-  test("of a pool that nobody has served yet finds nothing wrong", async () => {
+  test("finds nothing wrong with a pool that no host has served yet", async () => {
     const cluster = await Cluster.make();
     expect(await cluster.run("vault", "verify")).toMatchObject({ code: 0, err: "" });
   });
@@ -291,7 +291,7 @@ describe("vault verify", () => {
     }
   });
 
-  test("of a pool that is neither configured nor there is misuse", async () => {
+  test("rejects a pool that is neither configured nor in the vault as misuse", async () => {
     const cluster = await Cluster.make();
     expect(await cluster.run("vault", "verify", "--pool", "other")).toMatchObject({ code: 64 });
   });
@@ -319,7 +319,7 @@ describe("vault list", () => {
     expect(ordered).toContain("receipts of 1 takeovers, of 1 ends of terms; epochs 1 to 2");
   });
 
-  test("tells what says that it is no record", async () => {
+  test("names a file that is no record", async () => {
     const cluster = await Cluster.used();
     flipByte(cluster.path(3), 0);
     expect(JSON.parse((await cluster.run("vault", "list", "--json")).out)).toMatchObject({
@@ -340,7 +340,7 @@ describe("history", () => {
     expect(out).toMatch(/host-b\s+order\s+proxy-1\s+host-a refuses connections, so its process has ended/);
   });
 
-  test("of an epoch without a receipt shows what the fence has, and says so", async () => {
+  test("shows what the fence has of an epoch without a receipt, and says so", async () => {
     const cluster = await Cluster.used();
     const { code, out } = await cluster.run("history", "--epoch", "2");
     expect(code).toBe(0);
@@ -355,7 +355,7 @@ describe("history", () => {
     });
   });
 
-  test("of an epoch with everything shows who saw and did what when, in lines that fit a terminal", async () => {
+  test("shows for an epoch with a receipt which node saw and did what when, in lines that fit a terminal", async () => {
     const cluster = await Cluster.ordered();
     const { code, out, err } = await cluster.run("history", "--epoch", "2");
     expect([code, err]).toEqual([0, ""]);
@@ -417,7 +417,7 @@ describe("history", () => {
     expect(out).toMatch(/first sign; {1,2}\[2Jdown/);
   });
 
-  test("of a pool that nobody served, and of an epoch that never was", async () => {
+  test("handles a pool that no host served, and an epoch that never was", async () => {
     expect(await (await Cluster.make()).run("history")).toMatchObject({
       code: 0,
       out: expect.stringContaining("no fence yet"),
@@ -427,7 +427,7 @@ describe("history", () => {
     expect(await used.run("history", "--epoch", "no")).toMatchObject({ code: 64 });
   });
 
-  test("of a pool that is not in this copy of the file: it was added or forgotten by a decision", async () => {
+  test("shows a pool that this copy of the file lacks, because a decision added or forgot it", async () => {
     const cluster = await Cluster.used();
     writeFileSync(cluster.file, `${readFileSync(cluster.file, "utf8")}\npools: [{ id: other }]\n`);
     expect((await cluster.run("history", "--pool", POOL)).out).toContain("host-b");
@@ -450,7 +450,7 @@ describe("history", () => {
     });
   });
 
-  test("that breaks off shows what there is, and ends with exit code 65", async () => {
+  test("shows what there is of a journal that breaks off, and ends with exit code 65", async () => {
     const cluster = await Cluster.used();
     rmSync(cluster.path(1));
     const { code, out, err } = await cluster.run("history");
