@@ -8,9 +8,9 @@ import type { Config, HostConfig } from "../../shared/config/settings/config.ts"
 import type { Log } from "../../shared/log.ts";
 import { programVersion } from "../../shared/runtime/program-version.ts";
 import type { Control, ControlHandlers, ControlOptions } from "./control.ts";
-import type { NodeId } from "../../shared/ids.ts";
-import type { Answer, Request } from "../../shared/wire/messages.ts";
 import { vaultMarkOf } from "../../shared/vault/vault-place.ts";
+import { callHandler, forwarding, type Handlers } from "./call-handler.ts";
+import { OPERATION_MESSAGES, POOL_MESSAGES, type PoolMessage } from "./control-messages.ts";
 
 /** Targets are looked up for each message, because a starting host has no pool yet. */
 export interface MessageTargets {
@@ -70,38 +70,13 @@ export function startHostControl(
 }
 
 const handlersOf = ({ pools, operations, statusFile, configStatus }: MessageTargets): ControlHandlers => ({
-  promote: async (request, from) => await pools().promote(request, from),
-  vote: async (request, from) => await pools().vote(request, from),
-  appended: async (request, from) => await pools().appended(request, from),
+  ...forwarding(POOL_MESSAGES, (name, request, from) => callHandler(pools(), name, request, from)),
+  ...forwarding(OPERATION_MESSAGES, (name, request, from) => callHandler(operations(), name, request, from)),
   "status-file": statusFile,
-  checkpoint: async (request, from) => await pools().checkpoint(request, from),
-  handover: async (request, from) => await pools().handover(request, from),
-  "finish-upgrade": async (request, from) => await pools()["finish-upgrade"](request, from),
-  work: async (request, from) => await pools().work(request, from),
-  decide: async (request, from) => await operations().decide(request, from),
-  revisions: async (request, from) => await operations().revisions(request, from),
-  enrol: async (request, from) => await operations().enrol(request, from),
-  drills: async (request, from) => await operations().drills(request, from),
-  "stand-still": async (request, from) => await operations()["stand-still"](request, from),
   configuration: () => Promise.resolve(configurationAnswer(configStatus())),
 });
 
-/** Messages about one pool. */
-export const POOL_MESSAGES = [
-  "promote",
-  "vote",
-  "appended",
-  "checkpoint",
-  "handover",
-  "finish-upgrade",
-  "work",
-] as const;
-
-export type PoolMessage = (typeof POOL_MESSAGES)[number];
-
 /** Handlers of a pool's executor. A rejection with a HotspareError becomes a refusal. */
-export type PoolHandlers = {
-  readonly [Name in PoolMessage]: (request: Request<Name>, from: NodeId) => Promise<Answer<Name>>;
-};
+export type PoolHandlers = Handlers<PoolMessage>;
 
-export type OperationHandlers = Pick<ControlHandlers, "decide" | "revisions" | "enrol" | "drills" | "stand-still">;
+export type OperationHandlers = Handlers<(typeof OPERATION_MESSAGES)[number]>;

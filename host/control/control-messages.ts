@@ -22,23 +22,23 @@ import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snaps
 import type { Address } from "../../shared/net/address.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 
-/** Messages that only the main thread can answer. */
-export const MAIN_THREAD_MESSAGES = [
+/** Messages about one pool. */
+export const POOL_MESSAGES = [
   "promote",
   "vote",
   "appended",
-  "status-file",
   "checkpoint",
   "handover",
-  "decide",
-  "revisions",
-  "enrol",
-  "configuration",
   "finish-upgrade",
   "work",
-  "drills",
-  "stand-still",
 ] as const;
+export type PoolMessage = (typeof POOL_MESSAGES)[number];
+
+/** Messages of operators about the host or the cluster. */
+export const OPERATION_MESSAGES = ["decide", "revisions", "enrol", "drills", "stand-still"] as const;
+
+/** Messages that only the main thread can answer. */
+export const MAIN_THREAD_MESSAGES = [...POOL_MESSAGES, ...OPERATION_MESSAGES, "status-file", "configuration"] as const;
 export type MainThreadMessage = (typeof MAIN_THREAD_MESSAGES)[number];
 
 /** Identity of a host process. */

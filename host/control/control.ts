@@ -21,7 +21,6 @@ import { threadUrl } from "../../shared/runtime/thread-url.ts";
 import type { TlsIdentity } from "../../shared/tls/tls-identity.ts";
 import type { VaultMark } from "../../shared/wire/transport/envelope.ts";
 import type { MessageRefused } from "../../shared/wire/transport/message-server.ts";
-import type { Answer, Request } from "../../shared/wire/messages.ts";
 import type { CertificateConcern } from "../../shared/wire/message-fields.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type {
@@ -33,16 +32,14 @@ import type {
   ToThread,
   VaultProbe,
 } from "./control-messages.ts";
-import { callHandler } from "./call-handler.ts";
+import { callHandler, type Handlers } from "./call-handler.ts";
 import type { JoinBundleFiles } from "./join-bundle.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import { tickGapMs, writeTick } from "../../shared/runtime/write-tick.ts";
 import type { Address } from "../../shared/net/address.ts";
 
 /** Handlers for messages of other nodes. A rejection with a HotspareError becomes a refusal with its code. */
-export type ControlHandlers = {
-  readonly [Name in MainThreadMessage]: (request: Request<Name>, from: NodeId) => Promise<Answer<Name>>;
-};
+export type ControlHandlers = Handlers<MainThreadMessage>;
 
 export interface ControlOptions {
   readonly host: Pick<HostConfig, "id" | "control">;

@@ -11,7 +11,7 @@ import type { PeerMessage } from "../../shared/wire/transport/peer-client.ts";
 import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
-import type { PoolMessage } from "../control/control-handlers.ts";
+import type { PoolMessage } from "../control/control-messages.ts";
 
 /** What the thread is started with. */
 export interface ExecutorThreadData {

@@ -32,7 +32,7 @@ import { startSchemaProcess } from "../store/schema-process.ts";
 import { startWorker } from "../app/workers/worker-process.ts";
 import { tickGapMs, writeTick } from "../../shared/runtime/write-tick.ts";
 import { callHandler } from "../control/call-handler.ts";
-import type { PoolMessage } from "../control/control-handlers.ts";
+import type { PoolMessage } from "../control/control-messages.ts";
 
 assert(parentPort !== null, "the thread of an executor is started by `ThreadExecutor`");
 const port = parentPort;

@@ -16,6 +16,8 @@ import { Semaphore } from "../../shared/runtime/semaphore.ts";
 import { PoolLifecycle } from "./pool-lifecycle.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { PoolHandlers } from "../control/control-handlers.ts";
+import { callHandler, forwarding } from "../control/call-handler.ts";
+import { POOL_MESSAGES } from "../control/control-messages.ts";
 
 export interface PoolSchedulerOptions {
   readonly self: NodeId;
@@ -98,16 +100,9 @@ export class PoolScheduler {
   }
 
   /** Passes messages about a pool to its executor. */
-  readonly handlers: PoolHandlers = {
-    promote: async (request, from) => await this.#executorOf(request.pool).handlers.promote(request, from),
-    vote: async (request, from) => await this.#executorOf(request.pool).handlers.vote(request, from),
-    appended: async (request, from) => await this.#executorOf(request.pool).handlers.appended(request, from),
-    checkpoint: async (request, from) => await this.#executorOf(request.pool).handlers.checkpoint(request, from),
-    handover: async (request, from) => await this.#executorOf(request.pool).handlers.handover(request, from),
-    work: async (request, from) => await this.#executorOf(request.pool).handlers.work(request, from),
-    "finish-upgrade": async (request, from) =>
-      await this.#executorOf(request.pool).handlers["finish-upgrade"](request, from),
-  };
+  readonly handlers: PoolHandlers = forwarding(POOL_MESSAGES, (name, request, from) =>
+    callHandler(this.#executorOf(request.pool).handlers, name, request, from),
+  );
 
   async enrol(): Promise<void> {
     await Promise.all(this.#executors.map((executor) => executor.enrol()));

@@ -7,7 +7,7 @@ import type { Cancel, Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
-import type { NodeId, PoolId } from "../../shared/ids.ts";
+import type { PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { placeOfCrash } from "../../shared/runtime/application-place.ts";
@@ -16,7 +16,6 @@ import { ThreadRequests, ThreadResponder } from "../../shared/runtime/thread-req
 import { EXECUTOR_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
 import { threadUrl } from "../../shared/runtime/thread-url.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
-import type { Request } from "../../shared/wire/messages.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import type { PeerClient } from "../../shared/wire/transport/peer-client.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
@@ -30,7 +29,8 @@ import type {
 } from "./executor-messages.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
-import { POOL_MESSAGES, type PoolMessage, type PoolHandlers } from "../control/control-handlers.ts";
+import { forwarding } from "../control/call-handler.ts";
+import { POOL_MESSAGES } from "../control/control-messages.ts";
 
 export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> {
   readonly router: Pick<ConnectionRouter, "addRoute" | "removeRoute">;
@@ -113,12 +113,9 @@ export class ThreadExecutor implements PoolExecutor {
     this.#looking = this.#lookLater();
   }
 
-  readonly handlers = Object.fromEntries(
-    POOL_MESSAGES.map((name) => [
-      name,
-      (request: Request<PoolMessage>, from: NodeId) => this.#call({ call: "ask", name, request, from }),
-    ]),
-  ) as unknown as PoolHandlers;
+  readonly handlers = forwarding(POOL_MESSAGES, (name, request, from) =>
+    this.#call({ call: "ask", name, request, from }),
+  );
 
   async open(pool: PoolId, time: "first" | "again"): Promise<void> {
     await this.#call({ call: "open", pool, time });
