@@ -83,6 +83,8 @@ export class LeftFolder {
   changedSince(epoch: number, isAlone: boolean): readonly string[] {
     const { left, boot, state } = this.#read() ?? {};
     if (left === undefined || !existsSync(this.#data) || (left + 1 < epoch && !isAlone)) return [];
+    // A `chown`, or a new link to a file, changes only the time below.
+    if (state === this.#state()) return [];
     const usedMs = statSync(this.#note).mtimeMs;
     const endedMs = statSync(this.endNote, { throwIfNoEntry: false })?.mtimeMs ?? 0;
     // Nothing of the program was left when the host wrote the last note of an orderly end.

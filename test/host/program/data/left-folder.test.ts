@@ -1,5 +1,5 @@
 /** What the note of a stopped host says about the data of its program. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -59,4 +59,20 @@ test.each([
   const nowS = Date.now() / 1000;
   utimesSync(note, nowS - agoS, nowS - agoS);
   expect([left.changedSince(epoch, isAlone), left.isChanged(5)]).toEqual([expected, false]);
+});
+
+test("a chown of the files that a host has left in order is no change of them", () => {
+  const root = mkdtempSync(join(tmpdir(), "hs-left-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const [note, file] = [join(root, "left"), join(root, "data", "app.db")];
+  mkdirSync(join(root, "data"));
+  writeFileSync(file, "rows");
+  const left = new LeftFolder(note, join(root, "data"));
+  left.leave(4);
+  const earlierS = Date.now() / 1000 - 60;
+  utimesSync(note, earlierS, earlierS);
+  chownSync(file, statSync(file).uid, statSync(file).gid);
+  expect(left.changedSince(7, true)).toEqual([]);
+  writeFileSync(file, "other rows");
+  expect(left.changedSince(7, true)).toEqual(["app.db"]);
 });
