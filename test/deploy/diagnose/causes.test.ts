@@ -158,6 +158,12 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^pool main: host-b cannot take over: Cannot apply the schema entry b: no such table$/,
     /^correct that entry/,
   ],
+  ...["its text was changed after it ran", "it ran as number 2"].map((reason): (typeof rows)[number] => [
+    `a standby has changed a schema entry that has run: ${reason}`,
+    { hosts: [primary, { ...standby, report: report({}, { unfit: `Cannot apply the schema entry b: ${reason}` }) }] },
+    /^pool main: host-b cannot take over: Cannot apply the schema entry b: it/,
+    /^give that entry the text and the place with which it ran, and restart only/,
+  ]),
   [
     "the program of a pool fails on each host",
     {

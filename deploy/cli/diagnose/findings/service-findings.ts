@@ -185,8 +185,12 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string }[] = [
     mend: "wait if the host has just started. Otherwise run hotspare config diff: its configuration lacks the pool",
   },
   {
+    unfit: /its text was changed after it ran|it ran as number/,
+    mend: "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end",
+  },
+  {
     unfit: ENTRY_FAILED,
-    mend: "correct that entry in the application of each host, and restart them one after the other: it has run nowhere yet",
+    mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet",
   },
   {
     unfit: /which this application does not know/,
