@@ -19,7 +19,7 @@ import type { Pool, ReadRun, Seen, WriteResult, WriteRun } from "./pool.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
-import type { CheckedDbs } from "./calls/checked-dbs.ts";
+import type { CheckedDbs, DbUse } from "./calls/checked-dbs.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
 /** Request hash of a key that is given as text: such a key has only one request. */
@@ -110,8 +110,8 @@ export class AppPool implements Pool {
   ): Promise<WriteResult<T>> {
     const name = typeof nameOrRun === "string" ? nameOrRun : null;
     const given = typeof nameOrRun === "function" ? nameOrRun : namedRun;
-    if (typeof given !== "function") throw misuse("it needs a function");
-    const run: WriteRun<T> = (db, commit) => given(this.#checked(db), commit);
+    if (typeof given !== "function") throw misuse(needsFunction("write"));
+    const run = this.#checked(given, { isWrite: true, request: this.#lineOf(from) });
     this.#checkOpen();
     const origin = NO_REQUEST;
     if (from === null) return resultOf<T>(await this.#access.write({ key: null, run, origin }));
@@ -120,11 +120,11 @@ export class AppPool implements Pool {
     return resultOf<T>(await this.#writeFor(this.#requireScope(from), name, run));
   }
 
-  async #read<T>(from: FastifyRequest | "linearizable" | "local", run: ReadRun<T>): Promise<T> {
-    if (typeof run !== "function") throw misuse("it needs a function");
+  async #read<T>(from: FastifyRequest | "linearizable" | "local", given: ReadRun<T>): Promise<T> {
+    if (typeof given !== "function") throw misuse(needsFunction("read"));
+    const run = this.#checked(given, { isWrite: false, request: this.#lineOf(from) });
     this.#checkOpen();
-    if (typeof from === "string")
-      return await this.#access.read(namedConsistency(from), (db) => run(this.#checked(db), this.#seen));
+    if (typeof from === "string") return await this.#access.read(namedConsistency(from), (db) => run(db, this.#seen));
     return await this.#readFor(this.#requireScope(from), run);
   }
 
@@ -173,7 +173,7 @@ export class AppPool implements Pool {
       return await this.#access.read(scope.consistency, (db) => {
         const seen = this.#seen;
         scope.observeLsn(seen.lsn);
-        return run(this.#checked(db), seen);
+        return run(db, seen);
       });
     } catch (error) {
       scope.recordError(error);
@@ -181,8 +181,13 @@ export class AppPool implements Pool {
     }
   }
 
-  #checked(db: Db): Db {
-    return this.#watch === null ? db : this.#watch.databases.wrap(db);
+  #checked<Second, T>(given: (db: Db, second: Second) => T, use: DbUse): (db: Db, second: Second) => T {
+    const databases = this.#watch?.databases;
+    return databases === undefined ? given : (db, second) => databases.run(given, db, second, use);
+  }
+
+  #lineOf(from: FastifyRequest | string | null | undefined): string | null {
+    return (typeof from === "object" && from !== null ? this.scopeOf(from)?.line : null) ?? null;
   }
 
   get #seen(): Seen {
@@ -278,6 +283,9 @@ const resultOf = <T>({ value, lsn, replayed }: Written): WriteResult<T> => ({
   lsn,
   replayed,
 });
+
+const needsFunction = (call: string): string =>
+  `it needs a function after its first argument, as in pool.${call}(request, (db) => …)`;
 
 const REGISTERS =
   "an application must not use the pool while it registers. Let an entry of its schema write the rows with which it begins";

@@ -4,7 +4,13 @@
  */
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
-import { SLIP_FAILED, SLIP_UNUSED, SLIP_WAITED, VALUES_MISSING } from "../../../host/app/calls/slip-log.ts";
+import {
+  SLIP_FAILED,
+  SLIP_INSIDE,
+  SLIP_UNUSED,
+  SLIP_WAITED,
+  VALUES_MISSING,
+} from "../../../host/app/calls/slip-log.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
@@ -127,6 +133,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
         return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
       return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
+    [SLIP_INSIDE]: (fields) =>
+      mistake(`${prefixOf(fields["request"])}an async function inside a write or read failed`, fields),
     [SLIP_WAITED]: (fields) =>
       mistake(
         `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,
@@ -152,6 +160,8 @@ function mistake(sentence: string, fields: Fields, end = ""): LogSummary {
 }
 
 const requestOf = ({ method, path }: Fields): string => `${text(method)} ${text(path)}`;
+
+const prefixOf = (name: unknown): string => (typeof name === "string" ? `${text(name)}: ` : "");
 
 const listOf = (names: unknown): string => (Array.isArray(names) ? names.map(text).join(", ") : text(names));
 

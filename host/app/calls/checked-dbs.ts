@@ -1,58 +1,140 @@
 /**
  * The database as a function of an application gets it. Reports values that a statement lacks: SQLite takes NULL for them,
- * which overwrites what was there.
+ * which overwrites what was there. Makes a function fail whose statements fail or wait in a promise.
  */
+import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
-import type { Db, Parameter, Statement } from "../../store/sqlite/db.ts";
+import type { Db, Parameter, Row, Statement } from "../../store/sqlite/db.ts";
+import { InnerPromises } from "./inner-promises.ts";
 import type { SlipLog } from "./slip-log.ts";
+import { noteError } from "./unhandled-failures.ts";
+
+export interface DbUse {
+  readonly isWrite: boolean;
+  /** Method and path; `null`: the call has no request. */
+  readonly request: string | null;
+}
+
+/** One run of an application's function. */
+interface Call {
+  readonly given: (...values: never[]) => unknown;
+  readonly request: string | null;
+  isOver: boolean;
+  /** Whether the log has an error of its promises. */
+  isTold: boolean;
+  /** `null`: there is no reason to watch them. */
+  promises: InnerPromises | null;
+}
 
 type Run = (...parameters: readonly Parameter[]) => unknown;
 
 /** So often a statement's calls are traced, which takes some microseconds: the application may mean it. */
 const MAX_TRACES = 100;
 const MAX_STATEMENTS = 1000;
+/** The text of a function that may leave statements to a promise has the first, and later the second. */
+const DEFERS = /\basync\b|\.then\(/;
+const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
 
 export class CheckedDbs {
   readonly #missing = new MissingValues();
   readonly #slips: SlipLog;
   readonly #traces = new Map<string, number>();
+  /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
+  readonly #late = new Set<string>();
 
   constructor(slips: SlipLog) {
     this.#slips = slips;
   }
 
-  wrap(db: Db): Db {
-    const exec = (sql: string, ...values: readonly unknown[]): void => {
-      if (values.length > 0 && this.#missing.find(sql, []) !== null)
-        throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
-      db.exec(sql);
-    };
-    return { prepare: (sql) => this.#statement(sql, db.prepare(sql)), exec };
+  /**
+   * Calls the function of a write or read.
+   * @throws what it throws, also inside an async function; HS_WRITE_ASYNC, HS_WRITE_MISUSE if it leaves statements undone
+   */
+  run<Second, Value>(given: (db: Db, second: Second) => Value, db: Db, second: Second, use: DbUse): Value {
+    const call: Call = { given, request: use.request, isOver: false, isTold: false, promises: null };
+    if (this.#isSuspect(given, use.isWrite)) call.promises = new InnerPromises(true);
+    let value: Value;
+    let failure: { readonly error: unknown } | null = null;
+    try {
+      value = given(this.#wrap(db, call), second);
+    } finally {
+      call.isOver = true;
+      failure =
+        call.promises?.end((error) => {
+          if (error !== failure?.error && !isHotspareError(error)) this.#tell(call, error);
+        }) ?? null;
+    }
+    // The store has a better error for a promise that is returned.
+    if (failure !== null && !(value instanceof Promise)) throw failure.error;
+    const { toJSON } = (value ?? {}) as { readonly toJSON?: unknown };
+    if (toJSON === refuseStatement) refuseStatement();
+    if (toJSON === refuseIterator) refuseIterator();
+    return value;
   }
 
-  #statement(sql: string, statement: Statement): Statement {
-    const get: Statement["get"] = (...parameters) => {
-      const row = statement.get(...parameters);
-      this.#look(sql, parameters, get);
-      return row;
+  #isSuspect(given: Call["given"], isWrite: boolean): boolean {
+    if (!isWrite && this.#late.size === 0) return false;
+    const source = String(given);
+    const at = isWrite ? source.search(DEFERS) : -1;
+    return (at !== -1 && USES_DB.test(source.slice(at))) || (this.#late.size > 0 && this.#late.has(source));
+  }
+
+  #wrap(db: Db, call: Call): Db {
+    const exec = (sql: string, ...values: readonly unknown[]): void =>
+      this.#guard(call, () => {
+        if (values.length > 0 && this.#missing.find(sql, []) !== null)
+          throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
+        db.exec(sql);
+      });
+    const prepare = (sql: string): Statement => this.#guard(call, () => this.#statement(sql, db.prepare(sql), call));
+    return { prepare, exec };
+  }
+
+  #statement(sql: string, statement: Statement, call: Call): Statement {
+    const checked = <Result>(run: (...parameters: readonly Parameter[]) => Result) => {
+      const callee = (...parameters: readonly Parameter[]): Result => {
+        const result = this.#guard(call, () => run(...parameters));
+        this.#look(sql, parameters, callee);
+        return result;
+      };
+      return callee;
     };
-    const all: Statement["all"] = (...parameters) => {
-      const rows = statement.all(...parameters);
-      this.#look(sql, parameters, all);
-      return rows;
+    const made = {
+      get: checked((...parameters) => statement.get(...parameters)),
+      all: checked((...parameters) => statement.all(...parameters)),
+      iterate: checked((...parameters) => this.#rows(statement.iterate(...parameters), call)),
+      run: checked((...parameters) => statement.run(...parameters)),
+      toJSON: refuseStatement,
     };
-    const iterate: Statement["iterate"] = (...parameters) => {
-      const rows = statement.iterate(...parameters);
-      this.#look(sql, parameters, iterate);
-      return rows;
+    return made;
+  }
+
+  #rows(rows: IterableIterator<Row>, call: Call): IterableIterator<Row> {
+    const made = {
+      return: () => rows.return?.() ?? { done: true as const, value: undefined },
+      next: () => this.#guard(call, () => rows.next()),
+      [Symbol.iterator]: (): IterableIterator<Row> => made,
+      toJSON: refuseIterator,
     };
-    const run: Statement["run"] = (...parameters) => {
-      const ran = statement.run(...parameters);
-      this.#look(sql, parameters, run);
-      return ran;
-    };
-    return { get, all, iterate, run };
+    return made;
+  }
+
+  /** An error may end in a promise at which nobody looks. */
+  #guard<Result>(call: Call, action: () => Result): Result {
+    try {
+      return action();
+    } catch (error) {
+      if (!call.isOver) (call.promises ??= new InnerPromises(false)).failed(error);
+      else if (this.#late.size < MAX_STATEMENTS) this.#late.add(String(call.given));
+      if (call.isOver) noteError(error, { unhandled: () => this.#tell(call, error), handled: () => undefined });
+      throw error;
+    }
+  }
+
+  #tell(call: Call, error: unknown): void {
+    if (!call.isTold) this.#slips.inside(error, call.request);
+    call.isTold = true;
   }
 
   /** Afterwards, because a wrong value is an error of its own. */
@@ -64,4 +146,15 @@ export class CheckedDbs {
     this.#traces.set(sql, traces + 1);
     this.#slips.missed(sql, missing, placeOfCall(traceCall(callee), null));
   }
+}
+
+/** JSON would make `{}` of a statement or an iterator, and hide that nothing has run. */
+function refuseStatement(): never {
+  const reason = "the function returned a statement that has not run. Call .run(), .get() or .all() on it";
+  throw new HotspareError("HS_WRITE_MISUSE", { reason });
+}
+
+function refuseIterator(): never {
+  const reason = "the function returned an iterator, which ends with it. Call .all() in place of .iterate()";
+  throw new HotspareError("HS_WRITE_MISUSE", { reason });
 }

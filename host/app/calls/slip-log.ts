@@ -1,12 +1,14 @@
 /** Tells operators where an application forgot an `await`. */
 import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
+import { nearestPlace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import type { Slip } from "./pool-calls.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
+export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -25,6 +27,11 @@ export class SlipLog {
   /** `request`: `null` for a timer, a listener or a WebSocket. */
   failed({ call, place, failure }: Slip, request: FastifyRequest | null): void {
     this.#log.error({ err: failure?.error, call, place, ...fieldsOf(request) }, SLIP_FAILED);
+  }
+
+  /** `request`: method and path; `null`: none. */
+  inside(error: unknown, request: string | null): void {
+    this.#log.error({ err: error, place: nearestPlace(error), request }, SLIP_INSIDE);
   }
 
   /** The application may have wanted the answer to be first, so this is no error. */

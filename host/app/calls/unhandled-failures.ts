@@ -29,8 +29,13 @@ const MAX_CAUSES = 8;
 export function noteFailure(promise: Promise<unknown>, error: unknown, owner: FailureOwner): void {
   // After a broken invariant the process must end.
   if (isHotspareError(error) && error.code === "HS_INTERNAL") return;
-  const { promises, errors } = (place[KEY] ??= watchProcess());
-  promises.set(promise, owner);
+  (place[KEY] ??= watchProcess()).promises.set(promise, owner);
+  noteError(error, owner);
+}
+
+/** Remembers an error of the pool that may reject a promise of the application. */
+export function noteError(error: unknown, owner: FailureOwner): void {
+  const { errors } = (place[KEY] ??= watchProcess());
   if (!isObject(error)) return;
   const known = errors.get(error);
   errors.set(error, known === undefined || known === owner ? owner : null);

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from "node:events";
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { fileTables, type App, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
+import { fileTables, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
 export const schema: SchemaEntry[] = [
   fileTables,
@@ -13,6 +13,7 @@ const add =
   (name: string): WriteRun<unknown> =>
   (db) =>
     db.prepare("insert into t (name) values (?)").run(name);
+const INSERT = "insert into t (name) values (?)";
 const bad = add("taken");
 const REFUSALS: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
   "/refused": (reply) => reply.code(401).send("log in"),
@@ -233,8 +234,59 @@ export default (async (app, { pool }) => {
     void Promise.reject(new Error("an error of its own"));
     return "ok";
   });
-  app.post("/async-inside", async (request) => {
-    await pool.write(request, (db) => void (async () => db.exec("insert into t (name) values ('taken')"))());
+  app.post("/in-a-timer", async (request) => {
+    await pool.write(request, (db) => void setTimeout(() => db.exec("delete from t")));
     return "ok";
   });
+  /* oxlint-disable typescript/no-misused-promises -- the mistake */
+  app.post("/each", (request) =>
+    pool.write(request, (db) => {
+      ["half", "taken"].forEach(async (name) => db.prepare(INSERT).run(name));
+    }),
+  );
+  app.post("/each-waits", (request) =>
+    pool.write(request, (db) => {
+      db.prepare(INSERT).run("half");
+      ["a", "b"].forEach(async (name) => db.prepare(INSERT).run(await Promise.resolve(name)));
+    }),
+  );
+  app.post("/each-throws", (request) =>
+    pool.write(request, (db) => {
+      ['"half"', "{"].forEach(async (text) => db.prepare(INSERT).run(JSON.parse(text) as string));
+    }),
+  );
+  app.post("/each-then", (request) =>
+    pool.write(request, (db) => void Promise.resolve("half").then((name) => db.prepare(INSERT).run(name))),
+  );
+  app.post("/each-helper", (request) => {
+    const insert = async (db: Db, name: string) => db.prepare(INSERT).run(name);
+    return pool.write(request, (db) => ["half", "taken"].forEach((name) => insert(db, name)));
+  });
+  app.post("/helper-waits", (request) => {
+    const insert = async (db: Db) => db.prepare(INSERT).run(await Promise.resolve("half"));
+    return pool.write(request, (db) => void insert(db));
+  });
+  app.post("/read-waits", (request) => {
+    const look = async (db: Db) => db.prepare("select ?").get(await Promise.resolve(1));
+    return pool.read(request, (db) => ({ row: look(db) }));
+  });
+  app.post("/each-good", (request) =>
+    pool.write(request, (db) => {
+      ["one", "two"].forEach(async (name) => db.prepare(INSERT).run(name));
+    }),
+  );
+  /* oxlint-enable typescript/no-misused-promises */
+  app.post("/beside", (request) =>
+    pool.write(request, (db) => {
+      try {
+        db.prepare(INSERT).run("taken");
+      } catch {
+        db.prepare(INSERT).run("beside a promise");
+      }
+      void once(events, "never").then(String);
+    }),
+  );
+  app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
+  app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));
+  app.post("/iterator-inside", (request) => pool.write(request, (db) => ({ rows: db.prepare("select 1").iterate() })));
 }) satisfies App;

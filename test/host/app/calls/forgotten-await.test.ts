@@ -230,6 +230,43 @@ it.each(["/late", "/timer", "/event", "/file"])(
   },
 );
 
+it.each([
+  ["/each", "forEach", "UNIQUE constraint failed"],
+  ["/each-helper", "const insert", "UNIQUE constraint failed"],
+  ["/each-waits", "forEach", "Use a `for` loop"],
+  ["/each-throws", "forEach", "Use a `for` loop"],
+  ["/each-then", ".then(", "Use a `for` loop"],
+  ["/no-run", "pool.write", "Call .run(), .get() or .all()"],
+  ["/iterator", "pool.read", "Call .all() in place of .iterate()"],
+  ["/iterator-inside", "pool.write", "Call .all() in place of .iterate()"],
+])(
+  "a function that leaves statements undone fails as a whole, and the log names the line: %s",
+  async (path, at, why) => {
+    expect(await post(path)).toBe("500");
+    await until(() => logged.some(({ msg }) => msg === "a request failed"));
+    const failed = logged.find(({ msg }) => msg === "a request failed");
+    expect(failed?.place).toContain(placeOf(path, at));
+    expect(failed?.err?.message).toContain(why);
+    expect(await names()).not.toContain("half");
+  },
+);
+
+it.each([
+  ["/helper-waits", "const insert"],
+  ["/read-waits", "const look"],
+])("a helper that uses db too late ends no host, and its next call fails: %s", async (path, at) => {
+  expect(await post(path)).toBe("200");
+  await until(() => logged.some(({ place }) => place !== undefined));
+  expect(logged).toEqual([expect.objectContaining({ place: expect.stringContaining(placeOf(path, at)) })]);
+  expect(await post(path)).toBe("500");
+  expect(await names()).not.toContain("half");
+});
+
+it("a write commits if its async functions have ended, or have nothing to do with db", async () => {
+  expect([await post("/each-good"), await post("/beside")]).toEqual(["200", "200"]);
+  expect(await names()).toEqual(expect.arrayContaining(["one", "two", "beside a promise"]));
+});
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/own-error").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
@@ -237,10 +274,10 @@ it("any other unhandled error ends the process, as in Node.js", async () => {
   expect(errors.join("\n")).toContain("(HS_APP_CRASHED)");
 });
 
-it("an error of SQL in an async function inside a write is blamed on its line", async () => {
+it("a use of db in a timer that nobody catches is blamed on its line", async () => {
   await start();
   errors.splice(0);
-  await post("/async-inside").catch(() => undefined);
+  await post("/in-a-timer").catch(() => undefined);
   await until(() => errors.some((line) => line.includes("(HS_APP_CRASHED)")));
-  expect(errors.join("\n")).toContain(placeOf("/async-inside", "db.exec"));
+  expect(errors.join("\n")).toContain(placeOf("/in-a-timer", "db.exec"));
 });

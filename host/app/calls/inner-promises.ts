@@ -1,0 +1,64 @@
+/**
+ * The promises that arise while the function of a write or read runs, as by `items.forEach(async …)`. They hide its errors,
+ * and do its work after its end. Watching makes promises slower, so it begins only when there is a reason.
+ */
+import { inspect } from "node:util";
+import { promiseHooks } from "node:v8";
+import { HotspareError } from "../../../shared/errors.ts";
+
+const UNFINISHED =
+  "The function passed to write or read started a promise that has failed or not ended, as with forEach(async …) or then. " +
+  "Use a `for` loop without async, and await everything else before the call";
+/** Node.js tells the state of a promise at once only in this text. */
+const STATE = /^[^{]*\{\s*<(pending|rejected)>/;
+
+export class InnerPromises {
+  readonly #promises = new Set<Promise<unknown>>();
+  readonly #stop: () => void;
+  /** Made with the first promise, so that its stack has that line. */
+  #unfinished: HotspareError | null = null;
+  /** The error of the last statement, until a promise settles. */
+  #thrown: { readonly error: unknown } | null = null;
+  /** Promises that settled directly after a statement had failed. */
+  readonly #suspects = new Map<Promise<unknown>, unknown>();
+
+  /** @param isStrict whether every promise must have succeeded at the end, and not only those around a failed statement. */
+  constructor(isStrict: boolean) {
+    const init = (promise: Promise<unknown>): void => {
+      this.#unfinished ??= new HotspareError("HS_WRITE_ASYNC", {}, { message: UNFINISHED });
+      this.#promises.add(promise);
+    };
+    const settled = (promise: Promise<unknown>): void => {
+      if (this.#thrown !== null) this.#suspects.set(promise, this.#thrown.error);
+      this.#thrown = null;
+    };
+    const added = (promise: Promise<unknown>): void => void this.#promises.add(promise);
+    this.#stop = promiseHooks.createHook({ init: isStrict ? init : added, settled }) as () => void;
+  }
+
+  /** A statement throws this error now. */
+  failed(error: unknown): void {
+    this.#thrown = { error };
+  }
+
+  /**
+   * Ends the watch, and returns the error with which the function must fail; `null`: none.
+   * @param onRejected hears of the promises that fail then, which would otherwise end the process.
+   */
+  end(onRejected: (error: unknown) => void): { readonly error: unknown } | null {
+    this.#stop();
+    const failure = this.#failure();
+    if (failure !== null)
+      for (const promise of [...this.#suspects.keys(), ...this.#promises]) promise.catch(onRejected);
+    return failure;
+  }
+
+  #failure(): { readonly error: unknown } | null {
+    for (const [promise, error] of this.#suspects) if (stateOf(promise) === "rejected") return { error };
+    if (this.#unfinished === null) return null;
+    return [...this.#promises].some((promise) => stateOf(promise) !== undefined) ? { error: this.#unfinished } : null;
+  }
+}
+
+const stateOf = (promise: Promise<unknown>): string | undefined =>
+  STATE.exec(inspect(promise, { depth: 0, customInspect: false, colors: false }))?.[1];
