@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../shared/errors.ts";
+import { withPath } from "../../shared/runtime/application-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
 
 /** A line that only an ES module has. Types are erased from TypeScript, so a CommonJS file may import them. */
@@ -55,7 +56,7 @@ function isEsModule(url: string): boolean {
 /** Node.js begins the stack with the place, except for JavaScript in ES modules: there a second process has to tell the line. */
 function placeOf({ stack = "" }: SyntaxError): string | null {
   const [first = ""] = stack.split("\n");
-  if (/^(?:file:\/\/)?\/.*:\d+$/.test(first)) return first.replace(/^file:\/\//, "");
+  if (/^(?:file:\/\/)?\/.*:\d+$/.test(first)) return withPath(first);
   for (const file of loaded.filter((path) => /\.m?js$/.test(path))) {
     const { stderr } = spawnSync(process.execPath, ["--input-type=module", "--check", "-"], {
       input: readFileSync(file),

@@ -5,7 +5,8 @@ import { fileURLToPath } from "node:url";
 /** The checkout, or the folder of the bundle. */
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../..");
 const OWN = /^\/(?:host|proxy|shared|deploy|chunks)\//;
-const FRAME = /(?:\(|at )(?:async )?(?:file:\/\/)?(\/[^():]+(?::\d+){1,2})\)?$/;
+/** A path may have any character. Code from `eval` has no file. */
+const FRAME = /^\s+at (?!.*<anonymous>:\d)(?:async )?(?:(?!file:|\/).*? \()?((?:file:\/\/)?\/.+?(?::\d+){1,2})\)?$/;
 /** Frames that a stack needs so that the application's are among them: those of the store alone are nine. */
 const FRAMES = 40;
 
@@ -81,7 +82,18 @@ function placesOf(error: unknown): readonly string[] {
   return String(stack)
     .split("\n")
     .map((line) => FRAME.exec(line)?.[1])
-    .filter((place) => place !== undefined);
+    .filter((place) => place !== undefined)
+    .map(withPath);
+}
+
+/** Node.js names ES modules by their URL, in which a space is `%20`. `place`: a path or URL, with line and column. */
+export function withPath(place: string): string {
+  const [, url, line = ""] = /^(file:.+?)((?::\d+){1,2})$/.exec(place) ?? [];
+  try {
+    return url === undefined ? place : `${fileURLToPath(url)}${line}`;
+  } catch {
+    return place;
+  }
 }
 
 const isOwn = (place: string): boolean => place.startsWith(ROOT) && OWN.test(place.slice(ROOT.length));

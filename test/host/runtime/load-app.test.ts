@@ -96,6 +96,16 @@ exports.schema = ${text};\nexports.default = () => {};`,
     }
   });
 
+  it("names file and line in a folder with odd characters", async () => {
+    const odd = "My Prój #1 (50%) a:b $x's";
+    const paths = [
+      ...["throws.mjs", "throws.cjs"].map((name) => file(join(odd, name), "const a = {};\na.b.c();\n")),
+      file(join(odd, "inner.mjs"), "const a = {};\nfunction f() { a.b.c(); }\nf();"),
+      file(join(odd, "bad.mts"), "const a = 1;\nconst b = ;\n"),
+    ];
+    expect(await loadInNode(paths)).toEqual(paths.map((path) => expect.stringContaining(`(${path}:2`) as string));
+  });
+
   it("takes files that begin with a byte-order mark in a project of `npm init`, and counts their lines", async () => {
     file("package.json", '{ "type": "commonjs" }');
     const marked = "\uFEFFexport default () => {};\n";
