@@ -11,9 +11,10 @@ import { withPath } from "../../shared/runtime/application-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
 
 /** A line that only an ES module has. Types are erased from TypeScript, so a CommonJS file may import them. */
-const ES_LINE = /^(?:import\s*(?!type\b)["'{*\w$]|export\s+(?!type\b|interface\b|declare\b)[{*\w])/m;
+const ES_LINE = /^(?:import(?:\s*["'{*]|\s+(?!type\b)[\w$])|export\s+(?!type\b|interface\b|declare\b)[{*\w])/m;
 const COMMON_JS = /\bmodule\.exports\b|^exports\.[\w$]+\s*=/m;
-const ES_FORMATS: Readonly<Record<string, string>> = { commonjs: "module", "commonjs-typescript": "module-typescript" };
+/** Without a format Node.js would find the right one, but warn that `package.json` has no type. */
+const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs-typescript", "typescript"]);
 const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 10;
 
@@ -39,8 +40,9 @@ function hookLoading(): void {
   registerHooks({
     load: (url, context, nextLoad) => {
       if (!url.startsWith("file:") || url.includes("/node_modules/")) return nextLoad(url, context);
-      const esFormat = /\.[jt]s$/.test(url) ? ES_FORMATS[context.format ?? ""] : undefined;
-      const format = esFormat !== undefined && isEsModule(url) ? esFormat : context.format;
+      const isDoubtful = /\.[jt]s$/.test(url) && DOUBTFUL_FORMATS.has(context.format ?? "");
+      const esFormat = url.endsWith(".ts") ? "module-typescript" : "module";
+      const format = isDoubtful && isEsModule(url) ? esFormat : context.format;
       if (format?.startsWith("module")) loaded.unshift(fileURLToPath(url));
       loaded.length = Math.min(loaded.length, MAX_CHECKED_FILES);
       return nextLoad(url, { ...context, format });

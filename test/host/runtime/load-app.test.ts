@@ -26,7 +26,8 @@ async function loadInNode(paths: readonly string[]): Promise<unknown> {
     const found = [];
     for (const path of ${JSON.stringify(paths)}) found.push(await load(path));
     console.log(JSON.stringify(found));`;
-  const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+  const { stdout, stderr } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
+  expect(stderr).not.toContain("MODULE_TYPELESS_PACKAGE_JSON");
   return JSON.parse(stdout);
 }
 
@@ -72,6 +73,17 @@ exports.schema = ${text};\nexports.default = () => {};`,
       file("module.js", `export const schema = ${text};\nexport default () => {};`),
     ];
     for (const path of apps) expect(await loadApp(path, folder)).toMatchObject({ name: path, schema });
+    expect(await loadInNode(apps)).toEqual(apps.map(() => "loaded"));
+  });
+
+  it("takes both kinds of modules without a warning if package.json has no type", async () => {
+    file("package.json", "{}");
+    file("setup.js", 'const importData = () => require("node:fs");\nimportData();');
+    const apps = [
+      file("app.ts", "export default (app: unknown) => {};"),
+      file("app.js", 'import "./setup.js";\nexport default () => {};'),
+      file("plain.js", "module.exports = () => {};"),
+    ];
     expect(await loadInNode(apps)).toEqual(apps.map(() => "loaded"));
   });
 
