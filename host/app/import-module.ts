@@ -8,6 +8,7 @@ import { registerHooks } from "node:module";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../shared/errors.ts";
 import { withPath } from "../../shared/runtime/application-place.ts";
+import { noteApplicationFile } from "../store/schema/entry-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
 
 /** A line that only an ES module has. Types are erased from TypeScript, so a CommonJS file may import them. */
@@ -40,6 +41,7 @@ function hookLoading(): void {
   registerHooks({
     load: (url, context, nextLoad) => {
       if (!url.startsWith("file:") || url.includes("/node_modules/")) return nextLoad(url, context);
+      noteApplicationFile(fileURLToPath(url));
       const isDoubtful = /\.[jt]s$/.test(url) && DOUBTFUL_FORMATS.has(context.format ?? "");
       const esFormat = url.endsWith(".ts") ? "module-typescript" : "module";
       const format = isDoubtful && isEsModule(url) ? esFormat : context.format;

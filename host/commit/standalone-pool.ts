@@ -20,6 +20,7 @@ import type { AppliedListener, Consistency, PoolAccess, PoolEvent, Written } fro
 import type { Batch, Store, Write } from "../store/store.ts";
 import { QUEUE_BOUNDS, WriteQueue } from "./write-queue.ts";
 import type { Db } from "../store/sqlite/db.ts";
+import { withEntryPlace } from "../store/schema/entry-place.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 import { PoolListeners } from "./pool-listeners.ts";
 
@@ -60,10 +61,14 @@ export class StandalonePool implements PoolAccess {
     store.beginOperations([]).commit(headOfStart(store.head ?? firstHead(random)));
     assert(store.head !== null, "a store has a head after its first commit");
     const pool = new StandalonePool(options, store.head);
-    for (;;) {
-      const pending = store.pendingSchema(schema);
-      if (pending.length === 0) return pool;
-      pool.#commitOperations(pending);
+    try {
+      for (;;) {
+        const pending = store.pendingSchema(schema);
+        if (pending.length === 0) return pool;
+        pool.#commitOperations(pending);
+      }
+    } catch (error) {
+      throw withEntryPlace(error, schema);
     }
   }
 

@@ -303,7 +303,7 @@ export class ReplicaEffects {
       await this.#beginFormat(store.head);
       await this.migrate();
     } catch (caught) {
-      error = reasonOf(caught);
+      error = this.#fitness.reasonOf(caught);
       this.#fitness.failed(store, caught);
       this.#judgeSchema();
     }

@@ -13,6 +13,7 @@ import type { PoolId } from "../../shared/ids.ts";
 import { mayTakeLong } from "../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../store/schema-process.ts";
 import type { Store } from "../store/store.ts";
+import { withEntryPlace } from "../store/schema/entry-place.ts";
 import { idsIn, type SchemaEntry } from "../store/schema/schema-entries.ts";
 
 export interface SchemaFitnessOptions {
@@ -82,15 +83,20 @@ export class SchemaFitness {
       void this.#try(store, start, ids);
       return isKnown ? known.reason : this.#remember(store, null);
     } catch (error) {
-      return this.#remember(store, reasonOf(error));
+      return this.#remember(store, this.reasonOf(error));
     }
   }
 
   /** Remembers a failed attempt, if a schema entry was refused: only that fails again, until the rows change. */
   failed(store: Store, error: unknown): void {
     if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") return;
-    this.#remember(store, error.message);
+    this.#remember(store, this.reasonOf(error));
     if (this.#options.start !== null) this.#nextTrialMs = this.#options.clock.monotonicMs() + MIN_PAUSE_MS;
+  }
+
+  /** Returns the text of an error, with file and line if it is that of an entry. */
+  reasonOf(error: unknown): string {
+    return reasonOf(withEntryPlace(error, this.#options.schema));
   }
 
   /** Ends a trial: the host runs the entries now, or stops. */
@@ -128,7 +134,7 @@ export class SchemaFitness {
       failure === null || isRefused
         ? null
         : `it could not try schema entry ${ids} on a copy of its state: ${reasonOf(failure)}`.slice(0, MAX_TEXT);
-    this.#remember(store, isRefused ? reasonOf(failure).slice(0, MAX_TEXT) : null);
+    this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
     const nowMs = clock.monotonicMs();
     this.#trialMs = failure === null ? Math.round(nowMs - beganMs) : null;
     this.#nextTrialMs = nowMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));

@@ -1,5 +1,5 @@
 /** `hotspare host`: its required options, and an application that runs alone. */
-import { spawn, type ChildProcess } from "node:child_process";
+import { spawn, spawnSync, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -51,6 +51,19 @@ describe("hotspare host", () => {
     const { code, err } = await hotspare(["host", "--standalone", "--app", app, "--data", folder]);
     expect(err).toContain("HS_APP_INVALID");
     expect(code).toBe(exit);
+  });
+
+  it("an error in a schema entry names the entry's line, also in a file that the application imports", async () => {
+    const entries = `{ id: "a", sql: "create table a (id integer primary key)" },\n{ id: 'b', sql: "create tabel b" }`;
+    writeFileSync(
+      join(folder, "tables.mjs"),
+      `export const other = { id: "b" };\nexport const schema = [\n${entries}];`,
+    );
+    writeFileSync(join(folder, "app.mjs"), 'export { schema } from "./tables.mjs";\nexport default () => {};');
+    const args = ["host", "--standalone", "--app", "./app.mjs", "--data", "data", "--listen", "127.0.0.1:0"];
+    const { status, stderr } = spawnSync(process.execPath, [MAIN, ...args], { cwd: folder, encoding: "utf8" });
+    expect(stderr).toMatch(/schema entry b: .*syntax error \(\/.*\/tables\.mjs:4\) \(HS_SCHEMA_REFUSED\)/);
+    expect(status).toBe(78);
   });
 
   it("--standalone runs an application by its path, and keeps its state over a stop in order", async () => {

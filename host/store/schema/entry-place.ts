@@ -1,0 +1,46 @@
+/** Finds a schema entry in the files of the application. An entry is a plain object, so no stack leads to it. */
+import { readFileSync } from "node:fs";
+import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
+import type { SchemaEntry } from "./schema-entries.ts";
+
+const MAX_FILES = 2000;
+/** The modules of applications that this thread has loaded. */
+const files = new Set<string>();
+
+export function noteApplicationFile(file: string): void {
+  if (files.size < MAX_FILES) files.add(file);
+}
+
+/** Returns the error, with file and line if it is that of an entry which can be found. */
+export function withEntryPlace(error: unknown, schema: readonly SchemaEntry[]): unknown {
+  if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") return error;
+  const entry = schema.find(({ id }) => id === error.details["id"]);
+  const place = entry === undefined ? null : placeOf(entry);
+  if (place === null) return error;
+  return new HotspareError(error.code, error.details, { cause: error.cause, message: `${error.message} (${place})` });
+}
+
+/** Of several objects with that id it takes the one with the SQL. It names no place rather than a doubtful one. */
+function placeOf({ id, sql }: SchemaEntry): string | null {
+  const quoted = id.replaceAll(/[^\w\s]/g, String.raw`\$&`);
+  const key = new RegExp(String.raw`\bid["']?\s*:\s*(["'\x60])${quoted}\1`, "g");
+  const [firstLine = ""] = sql.trim().split("\n");
+  const found = [...files].flatMap((file) => {
+    const text = textOf(file);
+    return [...text.matchAll(key)].map(({ 0: match, index }) => ({
+      place: `${file}:${text.slice(0, index).split("\n").length}`,
+      following: text.slice(index + match.length).split(/\bid["']?\s*:/, 1)[0] ?? "",
+    }));
+  });
+  const entries = found.filter(({ following }) => /\bsql\b/.test(following));
+  const exact = entries.filter(({ following }) => following.includes(firstLine));
+  return [exact, entries, found].find((some) => some.length === 1)?.[0]?.place ?? null;
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, "utf8");
+  } catch {
+    return "";
+  }
+}
