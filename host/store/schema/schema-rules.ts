@@ -160,6 +160,8 @@ function judgeKey(connection: SqliteConnection, name: string, sql: string): stri
 }
 
 function judgeKeyColumn({ name, type, notNull }: Column, strict: boolean): string | null {
+  if (!notNull && /serial|auto_increment|identity/i.test(type))
+    return `SQLite does not number a key of the type ${type}; write \`${name} integer primary key\`, which it numbers`;
   if (!notNull) return `a key that is NULL is left out of change sets; declare ${name} not null`;
   const kind = type.toUpperCase();
   const mixed = strict ? kind === "ANY" : affinityIsBlob(kind);

@@ -129,6 +129,8 @@ describe("the schema refuses", () => {
     ["no primary key", "create table t (v)", /no primary key/],
     ["no primary key, out of a query", "create table t as select 1 as id", /no primary key/],
     ["a nullable key", "create table t (id text primary key)", /not null/],
+    ["a serial key", "create table t (id serial primary key)", /write `id integer primary key`/],
+    ["a key with auto_increment", "create table t (no int auto_increment primary key)", /`no integer primary key`/],
     ["a nullable key by int", "create table t (id int primary key)", /not null/],
     ["a nullable key by descending integer", "create table t (id integer primary key desc)", /not null/],
     [
