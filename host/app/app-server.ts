@@ -27,6 +27,7 @@ import {
 } from "../../shared/wire/headers.ts";
 import type { Files } from "./files.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
+import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
 import { sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
@@ -83,6 +84,8 @@ export class AppServer {
     const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips), clock };
     const pool = new AppPool(options.access, options.log, options.files ?? null, watch);
     installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
+    // A write runs in its batch, which another request may have begun.
+    answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
     warnOfListening(server.fastify, options.log);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));

@@ -61,6 +61,7 @@ export class RequestScope {
     const { raw } = reply;
     this.calls = new PoolCalls({
       tell,
+      request: () => this.line,
       isOver: () => raw.writableEnded || raw.destroyed,
       onFirst: () => holdEnd(raw, this, (error) => sendRawError(error, request, reply)),
     });

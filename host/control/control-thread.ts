@@ -2,8 +2,10 @@
  * Entry of the thread that runs a host's control listener. If it cannot listen, it reports why and waits to be ended.
  * An unexpected error ends the thread, and `control.ts` then reports that the host has failed.
  */
+import { isatty } from "node:tty";
 import { parentPort, workerData } from "node:worker_threads";
 import { assert, isHotspareError, reasonOf } from "../../shared/errors.ts";
+import type { Log } from "../../shared/log.ts";
 import { systemSockets, type Sockets } from "../../shared/net/sockets.ts";
 import { systemRandom } from "../../shared/random.ts";
 import { KeyRing } from "../../shared/signature/key-ring.ts";
@@ -14,6 +16,7 @@ import { TlsSockets } from "../../shared/tls/tls-sockets.ts";
 import { closeNodeServer } from "../../shared/wire/transport/node-server.ts";
 import type { MessageRefused } from "../../shared/wire/transport/message-server.ts";
 import type { ControlThreadData, ToMain, ToThread } from "./control-messages.ts";
+import { logBusyThread } from "../app/calls/busy-thread.ts";
 import { ControlMetrics } from "./control-metrics.ts";
 import { controlListener } from "./control-listener.ts";
 import { InvitationRegistry } from "./invitation-registry.ts";
@@ -28,6 +31,7 @@ const post = (message: ToMain): void => port.postMessage(message);
 const { identity, settings, cluster, vault, secrets, control, tick, files, tls } = workerData as ControlThreadData;
 
 const TICK_MS = 1000;
+const STDOUT = 1;
 
 const clock = systemClock;
 const keys = new KeyRing(secrets, clock);
@@ -94,12 +98,25 @@ port.on("message", (message: ToThread) => {
       return main.onResponse(message);
   }
 });
+/** The main thread's last tick, and how often this thread has seen it since. A process that slept has counted nothing. */
+let seen = { tick: 0n, looks: 0 };
+let ownLog: Promise<Log> | null = null;
 keepTime();
 await listen();
 
 function keepTime(): void {
   state.passTime(clock.monotonicMs());
+  const last = Atomics.load(tick, 0);
+  seen = { tick: last, looks: last === seen.tick ? seen.looks + 1 : 0 };
+  if (seen.looks === Math.ceil(state.settings.hangMs / TICK_MS)) void logHang().catch(() => undefined);
   atNextMoment(clock, TICK_MS, keepTime);
+}
+
+/** Only now does this thread need a log of its own. */
+async function logHang(): Promise<void> {
+  const { processLog } = await import("../../shared/runtime/process-log.ts");
+  ownLog ??= processLog(identity.host, isatty(STDOUT));
+  await logBusyThread(null, await ownLog);
 }
 
 async function listen(): Promise<void> {

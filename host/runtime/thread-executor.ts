@@ -31,6 +31,7 @@ import type { ReplicaStatus } from "./replica-status.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import { forwarding } from "../control/call-handler.ts";
 import { POOL_MESSAGES } from "../control/control-messages.ts";
+import { logBusyThread } from "../app/calls/busy-thread.ts";
 
 export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> {
   readonly router: Pick<ConnectionRouter, "addRoute" | "removeRoute">;
@@ -305,6 +306,8 @@ export class ThreadExecutor implements PoolExecutor {
     const looks = tick === this.#seen.tick ? this.#seen.looks + 1 : 0;
     this.#seen = { tick, looks };
     const hungMs = looks * LOOK_MS;
+    if (this.#hasBegun && looks === Math.ceil(this.#config.health.hangMs / LOOK_MS))
+      void logBusyThread(this.#worker.threadId, this.#options.log);
     if (hungMs < this.#maxHangMs) return;
     this.#end = new HotspareError("HS_MAIN_STALLED", { host: this.#options.own.id, waitMs: hungMs });
     const pools = [...this.#pools];

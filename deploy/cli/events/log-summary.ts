@@ -11,6 +11,7 @@ import {
   SLIP_WAITED,
   VALUES_MISSING,
 } from "../../../host/app/calls/slip-log.ts";
+import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
@@ -135,6 +136,12 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     },
     [SLIP_INSIDE]: (fields) =>
       mistake(`${prefixOf(fields["request"])}an async function inside a write or read failed`, fields),
+    [THREAD_BUSY]: (fields) =>
+      mistake(
+        `${prefixOf(fields["request"])}the application keeps ${text(fields["node"])} busy. Is there an endless loop`,
+        fields,
+        "?",
+      ),
     [SLIP_WAITED]: (fields) =>
       mistake(
         `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,

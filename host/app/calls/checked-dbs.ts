@@ -37,6 +37,8 @@ const DEFERS = /\basync\b|\.then\(/;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
 
 export class CheckedDbs {
+  /** The function that runs at present; `null`: none. */
+  static present: DbUse | null = null;
   readonly #missing = new MissingValues();
   readonly #slips: SlipLog;
   readonly #traces = new Map<string, number>();
@@ -56,9 +58,12 @@ export class CheckedDbs {
     if (this.#isSuspect(given, use.isWrite)) call.promises = new InnerPromises(true);
     let value: Value;
     let failure: { readonly error: unknown } | null = null;
+    const outer = CheckedDbs.present;
+    CheckedDbs.present = use;
     try {
       value = given(this.#wrap(db, call), second);
     } finally {
+      CheckedDbs.present = outer;
       call.isOver = true;
       failure =
         call.promises?.end((error) => {

@@ -36,6 +36,8 @@ export interface PoolCallsOptions {
   readonly isOver: () => boolean;
   /** Called before the first call. */
   readonly onFirst?: () => void;
+  /** Returns method and path of the request. */
+  readonly request?: () => string;
 }
 
 /** So many calls are remembered whose results nobody has used yet. */
@@ -64,6 +66,11 @@ export class PoolCalls {
   /** The calls of the request or job to which the present code belongs; `null`: none. */
   static get present(): PoolCalls | null {
     return storage.getStore() ?? null;
+  }
+
+  /** Method and path; `null`: the calls are not those of a request. */
+  get request(): string | null {
+    return this.#options.request?.() ?? null;
   }
 
   /** Code that `run` starts belongs to these calls, also later. */

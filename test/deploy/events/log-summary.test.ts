@@ -27,6 +27,12 @@ const told: [string, string, string, string][] = [
     "POST /orders failed at /a/app.ts:6:1: x",
   ],
   [
+    "an endless loop, with its request and place",
+    line({ level: 50, msg: "the application keeps its thread busy", request: "POST /spin", place: "/a/app.ts:6:1" }),
+    "trouble",
+    "POST /spin: the application keeps host-b busy. Is there an endless loop at /a/app.ts:6:1?",
+  ],
+  [
     "a job that failed",
     line({
       level: 50,
