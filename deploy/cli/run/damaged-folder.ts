@@ -8,6 +8,8 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { isInside } from "../../../shared/vault/mount.ts";
 
+const RESCUE = 'docs/troubleshooting.md, "When the vault is gone"';
+
 /**
  * A vault in the cluster's own folder that is not empty, and has no configuration beside it: hosts have written it anew after
  * somebody deleted the folder. Nobody chose that place for a vault.
@@ -20,26 +22,47 @@ export function withRest(error: unknown, { file, vault: { directory } }: Pick<Co
 }
 
 /** Returns the error for people whose vault lay in the cluster's folder, and so cannot be a share that is not mounted. */
-export function withoutVault(error: unknown, { file, vault, pools }: Config): unknown {
+export function withoutVault(error: unknown, { file, vault, pools, hosts }: Config): unknown {
   const folder = dirname(file);
   const { directory } = vault;
   if (!isHotspareError(error) || error.code !== "HS_VAULT_MISSING" || !isInside(directory, folder)) return error;
   const servers = pools.flatMap(({ data }) => data ?? []);
+  const used = usedFolders(hosts);
+  const withoutServer =
+    used.length === 0
+      ? `No host here has data either. Put the vault back if you can. To begin anew without data, delete ${file}, and start with the options of the first time`
+      : `To begin anew without data, delete ${[file, ...used].join(", ")}. To keep the data, put the vault back if you can. If you cannot, the hosts still have the data: see ${RESCUE}`;
   const advice =
     servers.length === pools.length && servers.every((data) => existsSync(data))
       ? `The data of the server is still in ${servers.join(", ")}. Move ${folder} away, and start again with the same --run and --data`
-      : `Put it back if you can. If you cannot, the hosts still have the data: see docs/troubleshooting.md, "When the vault is gone"`;
+      : withoutServer;
   const message = `The vault ${directory} is gone: it has no cluster.json. ${advice}`;
   return new HotspareError("HS_VAULT_MISSING", { directory }, { cause: error, message });
 }
+
+/**
+ * For a cluster that gets a new vault now. Its hosts would find that vault older than their data, and never serve.
+ * @throws {HotspareError} HS_VAULT_MISSING if they have data
+ */
+export function refuseEarlierData({ hosts, vault: { directory } }: Pick<Config, "hosts" | "vault">): void {
+  const used = usedFolders(hosts).join(", ");
+  if (used === "") return;
+  const message = `The hosts have the data of an earlier cluster, whose vault ${directory} is gone. To begin anew without that data, delete ${used}. To keep it, put the vault back, or see ${RESCUE}`;
+  throw new HotspareError("HS_VAULT_MISSING", { directory }, { message });
+}
+
+/** Returns the data folders in which a host has kept a pool. */
+const usedFolders = (hosts: Config["hosts"]): readonly string[] =>
+  hosts.map(({ data }) => data).filter((data) => hasFiles(join(data, "pools")));
+
+export const hasFiles = (folder: string): boolean => existsSync(folder) && readdirSync(folder).length > 0;
 
 /** Whether somebody has deleted the folder of a cluster that runs. One file may be missing while an editor replaces it. */
 export const isDeleted = ({ file }: Pick<Config, "file">, logs: string): boolean =>
   !existsSync(file) && !existsSync(logs);
 
 /** Whether each server still has its data, or has it again. */
-export const hasServerData = ({ pools }: Pick<Config, "pools">): boolean =>
-  dataOf(pools).every((data) => existsSync(data) && readdirSync(data).length > 0);
+export const hasServerData = ({ pools }: Pick<Config, "pools">): boolean => dataOf(pools).every(hasFiles);
 
 const dataOf = (pools: Config["pools"]): readonly string[] => pools.flatMap(({ data }) => data ?? []);
 

@@ -26,7 +26,7 @@ import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluste
 import { withVault } from "../vault-reader/open-vault.ts";
 import { checkPorts } from "../init/check-ports.ts";
 import { requireOwnProject } from "./copied-project.ts";
-import { refuseServerData, withoutVault, withRest } from "./damaged-folder.ts";
+import { hasFiles, refuseEarlierData, refuseServerData, withoutVault, withRest } from "./damaged-folder.ts";
 import { requireSpaces } from "./load.ts";
 import { nodesToStart } from "./nodes-to-start.ts";
 import { lockServerData } from "./server-data-lock.ts";
@@ -86,8 +86,10 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   requireApp(planned, options.app);
   requireServer(planned, options);
   if (options.load) requireSpaces(planned);
-  if (isNew && options.run === undefined) refuseServerData(planned);
   const isKnown = existsSync(join(planned.vault.directory, clusterFileName));
+  // The rest of a vault has an error of its own.
+  if (isNew && !hasFiles(planned.vault.directory)) refuseEarlierData(planned);
+  if (isNew && options.run === undefined) refuseServerData(planned);
   const { notes: omitted, ...chosen } = await nodesToStart(planned, clock);
   lockServerData(planned, isNew ? "name another folder with --data" : `write another folder into ${file}`);
   await checkPorts(chosen, isNew ? "Choose another block with --port" : `Its ports are in ${file}`);

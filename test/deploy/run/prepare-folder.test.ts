@@ -25,6 +25,12 @@ async function cluster(pools = ""): Promise<string> {
   return folder;
 }
 
+/** As a host does that has run. */
+function leaveState(folder: string): void {
+  mkdirSync(join(folder, "data", "host-a", "pools", "main", "1"), { recursive: true });
+  writeFileSync(join(folder, "data", "host-a", "pools", "main", "1", "state.db"), "");
+}
+
 const SERVER = "pools:\n  - { id: main, run: node server.js, data: ../data }\n";
 
 test("up refuses --load for a server, whose data the load would change", async () => {
@@ -132,10 +138,36 @@ test("up where hosts have left the rest of a deleted cluster says what to move, 
 
 test("up without its vault sends the owner of documents to the hosts' data, and not to init", async () => {
   const folder = await cluster();
+  leaveState(folder);
   rmSync(join(folder, "vault"), { recursive: true });
   const error = await prepareFolder({ folder }, SILENT).catch(String);
   expect(error).toMatch(/is gone: .* "When the vault is gone"$/);
   expect(error).not.toContain("init");
+});
+
+test("up without its vault and the hosts' data says what else to delete, and that works", async () => {
+  const folder = await cluster();
+  rmSync(join(folder, "vault"), { recursive: true });
+  const error = await prepareFolder({ folder }, SILENT).catch(String);
+  expect(error).toContain(`To begin anew without data, delete ${join(folder, "hotspare.yaml")}, and start`);
+  expect(error).not.toContain("still have");
+  rmSync(join(folder, "hotspare.yaml"));
+  const [port] = await freePorts(PORTS_IN_BLOCK);
+  expect((await prepareFolder({ folder, port: port! }, SILENT)).notes).toEqual([`created a new cluster in ${folder}`]);
+});
+
+test("up makes no new vault beside the hosts' data of an earlier cluster, says what to delete, and that works", async () => {
+  const folder = newFolder();
+  leaveState(folder);
+  const [port] = await freePorts(PORTS_IN_BLOCK);
+  const data = join(folder, "data", "host-a");
+  await expect(prepareFolder({ folder, port: port! }, SILENT)).rejects.toMatchObject({
+    code: "HS_VAULT_MISSING",
+    message: expect.stringMatching(new RegExp(`earlier cluster.* To begin anew without that data, delete ${data}\\.`)),
+  });
+  expect(["vault", "hotspare.yaml"].filter((name) => existsSync(join(folder, name)))).toEqual([]);
+  rmSync(data, { recursive: true });
+  await prepareFolder({ folder, port: port! }, SILENT);
 });
 
 test("up without its configuration says that the cluster runs a server, and finds it with --run and --data", async () => {
