@@ -1,4 +1,4 @@
-import {
+import fs, {
   existsSync,
   mkdirSync,
   readdirSync,
@@ -8,10 +8,12 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { initCluster, type InitOptions } from "../../../deploy/cli/init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../../../deploy/cli/init/local-cluster.ts";
+import { INSTALLED } from "../../../deploy/cli/terminal/command.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
 import { configOf, temporaryFolder } from "../../shared/config/example-config.ts";
@@ -281,4 +283,22 @@ describe("a local cluster", () => {
     ];
     expect(ports.every(({ port }) => port >= 9000 && port < 9026)).toBe(true);
   });
+});
+
+it("init warns of a second cluster on an installed machine, unless the configuration is named", async () => {
+  const exists = fs.existsSync;
+  let isInstalled = true;
+  const spy = vi
+    .spyOn(fs, "existsSync")
+    .mockImplementation((path) => (path === INSTALLED ? isInstalled : exists(path)));
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    spy.mockRestore();
+    syncBuiltinESMExports();
+  });
+  // Without a terminal and --yes it makes nothing in the working folder.
+  expect((await hotspare(["init"])).err).toContain(`has a cluster in ${INSTALLED}. This makes a second one`);
+  expect((await hotspare(["init", "--config", cluster().file])).err).not.toContain("second one");
+  isInstalled = false;
+  expect((await hotspare(["init"])).err).not.toContain("second one");
 });

@@ -24,9 +24,9 @@ const register: App = (app) => {
 
 let lines: unknown[];
 let server: AppServer;
+const log = pino({}, { write: (line: string) => void lines.push(JSON.parse(line)) });
 beforeEach(async () => {
   lines = [];
-  const log = pino({}, { write: (line: string) => void lines.push(JSON.parse(line)) });
   const app = { name: "test", register, schema: [] };
   server = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
 });
@@ -50,4 +50,17 @@ it("the host's log shows no failure when a client leaves during its upload", asy
   await server.fastify.inject("/report/7");
   expect(lines).toMatchObject([{ path: "/report/7" }]);
   listener.close();
+});
+
+it("the host's log names the line in which an application calls listen", async () => {
+  let listening: Promise<string> | undefined;
+  const listens: App = (app) => {
+    listening = app.listen({ host: "127.0.0.1", port: 0 });
+  };
+  const app = { name: "test", register: listens, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  await listening;
+  await own.close();
+  const reason = expect.stringMatching(/^remove the call at \/.*app-error\.test\.ts:\d+:\d+\. The host listens/);
+  expect(lines).toContainEqual(expect.objectContaining({ msg: "the application calls listen", reason }));
 });
