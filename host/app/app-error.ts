@@ -2,6 +2,7 @@
  * Converts errors of handlers, hooks and Fastify to problem documents with stable codes. An unexpected error becomes
  * HS_INTERNAL: the client does not see its text, and the log has it.
  */
+import { STATUS_CODES } from "node:http";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { nearestPlace } from "../../shared/runtime/application-place.ts";
@@ -68,7 +69,8 @@ function problemFor(error: unknown, request: FastifyRequest): Problem {
       detail: "The application failed; see the log of its host",
     });
   const { code, message } = error as FastifyError;
-  return makeProblem({ status, code: typeof code === "string" ? code : `HTTP_${status}`, detail: message });
+  const detail = typeof message === "string" ? message : (STATUS_CODES[status] ?? "");
+  return makeProblem({ status, code: typeof code === "string" ? code : `HTTP_${status}`, detail });
 }
 
 function fromFastify(error: unknown, request: FastifyRequest): HotspareError | null {
@@ -100,7 +102,9 @@ function fromFastify(error: unknown, request: FastifyRequest): HotspareError | n
 /** Returns the 4xx status of an error that an application threw for the client; `null` if it has none. */
 function statusOf(error: unknown): number | null {
   const status = (error as Partial<FastifyError> | null)?.statusCode;
-  return error instanceof Error && status !== undefined && status >= 400 && status < 500 ? status : null;
+  return status !== undefined && (error instanceof Error || Number.isInteger(status)) && status >= 400 && status < 500
+    ? status
+    : null;
 }
 
 const absent = (request: FastifyRequest): HotspareError =>

@@ -179,6 +179,7 @@ const text = (value: unknown): string =>
 
 const because = ({ reason, err }: Fields): string => {
   if (typeof reason === "string" && reason !== "") return `: ${text(reason)}`;
+  if (typeof err === "string" || typeof err === "number") return `: ${text(err)}`;
   return isFields(err) && typeof err["message"] === "string" ? `: ${text(err["message"])}` : "";
 };
 

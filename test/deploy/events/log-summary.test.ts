@@ -33,6 +33,12 @@ const told: [string, string, string, string][] = [
     "POST /spin: the application keeps host-b busy. Is there an endless loop at /a/app.ts:6:1?",
   ],
   [
+    "a request whose handler threw a text",
+    line({ level: 50, msg: "a request failed", method: "POST", path: "/a", place: null, err: "boom" }),
+    "trouble",
+    "POST /a failed: boom",
+  ],
+  [
     "a job that failed",
     line({
       level: 50,

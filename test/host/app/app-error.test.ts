@@ -17,6 +17,8 @@ const register: App = (app) => {
   app.post<{ Body: Readable }>("/upload", async ({ body }) => {
     for await (const _ of body.on("error", (error) => (failed = error)));
   });
+  app.get("/object", () => Promise.reject({ statusCode: 404, message: "no such order" }));
+  app.get("/status", () => Promise.reject({ statusCode: 403 }));
   app.get("/report/:id", () => {
     throw new Error("a bug");
   });
@@ -63,4 +65,13 @@ it("the host's log names the line in which an application calls listen", async (
   await own.close();
   const reason = expect.stringMatching(/^remove the call at \/.*app-error\.test\.ts:\d+:\d+\. The host listens/);
   expect(lines).toContainEqual(expect.objectContaining({ msg: "the application calls listen", reason }));
+});
+
+it.each([
+  ["/object", 404, "no such order"],
+  ["/status", 403, "Forbidden"],
+])("a plain object that a handler throws keeps its statusCode, as in Fastify: %s", async (url, status, detail) => {
+  const answer = await server.fastify.inject(url);
+  expect([answer.statusCode, answer.json()]).toMatchObject([status, { code: `HTTP_${status}`, detail }]);
+  expect(lines).toEqual([]);
 });
