@@ -114,6 +114,10 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       text(fields["reason"]).startsWith(NO_DATA_YET)
         ? null
         : trouble(`${text(fields["node"])}: not fit to take over${because(fields)}`),
+    "the vault has a pool that no configuration has: if its id was changed, change it back": ({ pool }) =>
+      trouble(
+        `the vault has pool ${text(pool)}, which no configuration has. If you need its data, write that id into the configuration again; if not, run \`hotspare pool forget ${text(pool)}\``,
+      ),
     alarm: ({ node, pool, code, slot, reason }) =>
       trouble(`${text(node)}: alarm of pool ${text(pool)} at slot ${text(slot)}: ${text(reason)} (${text(code)})`),
     "alarm over": ({ node, pool }) => news(`${text(node)}: the alarm of pool ${text(pool)} is over`),

@@ -39,6 +39,16 @@ const told: [string, string, string, string][] = [
     "POST /a failed: boom",
   ],
   [
+    "a pool that no configuration has, with its name and both ways on",
+    line({
+      level: 40,
+      msg: "the vault has a pool that no configuration has: if its id was changed, change it back",
+      pool: "shop",
+    }),
+    "trouble",
+    "the vault has pool shop, which no configuration has. If you need its data, write that id into the configuration again; if not, run `hotspare pool forget shop`",
+  ],
+  [
     "a job that failed",
     line({
       level: 50,
