@@ -134,10 +134,14 @@ function commandNameIn(args: readonly string[]): string | undefined {
 function usageError(error: CommanderError, args: readonly string[]): HotspareError {
   const asksForHelp = error.code === "commander.help";
   const reason = asksForHelp ? "the command is missing" : error.message.replace(/^error: /, "");
-  const hint = HINTS[error.code]?.[commandNameIn(args) ?? args[0] ?? ""];
+  const name = commandNameIn(args) ?? args[0] ?? "";
+  const hasRun = args.some((arg) => /^--run(?:=|$)/.test(arg));
+  const hint = HINTS[error.code]?.[hasRun ? `${name} --run` : name] ?? HINTS[error.code]?.[name];
   const whole = hint === undefined ? reason : `${reason.replace(/\n[^]*$/, "").replace(/\.$/, "")}. ${hint}`;
   return new HotspareError("HS_USAGE", { reason: oneLine(whole) }, { cause: error });
 }
+
+const STOP = "Ctrl-C ends hotspare up; systemctl stops an installed cluster";
 
 /** What people type instead, by what Commander calls the mistake. */
 const HINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
@@ -146,11 +150,14 @@ const HINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     failover: "Name the host with --to",
     jobs: "Operations are options, such as --retry <name>",
     restore: "Name the new file with --to",
-    up: 'Put the whole command of --run into quotes: --run "node server.js"',
+    up: "Name a folder with --folder, and an application with --app",
+    "up --run": 'Put the whole command of --run into quotes: --run "node server.js"',
   },
   "commander.unknownCommand": {
     start: "hotspare up starts a cluster on this machine; systemctl starts an installed one",
-    stop: "Ctrl-C ends hotspare up; systemctl stops an installed cluster",
+    stop: STOP,
+    down: STOP,
+    restart: "End hotspare up with Ctrl-C and start it again, or use its --watch; systemctl restarts an installed node",
     log: "hotspare events shows what has happened",
     logs: "hotspare events shows what has happened",
   },
