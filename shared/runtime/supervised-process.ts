@@ -121,6 +121,11 @@ export class RestartBackoff {
     return this.#shortRuns > 1 && !isHealthy;
   }
 
+  /** The next process has other code, so the failures so far say nothing about it. */
+  reset(): void {
+    this.#shortRuns = 0;
+  }
+
   /** A process starts now. */
   started(): void {
     this.#startedMs = this.#clock.monotonicMs();

@@ -134,6 +134,7 @@ export class LocalNode {
     if (this.#stopping || !this.#hasStarted) return false;
     this.#renewedUntilMs = this.#options.clock.monotonicMs() + afterMs + RENEWAL_MS;
     this.#restart();
+    this.#backoff.reset();
     this.resume();
     if (this.#child === null) this.start();
     else {
