@@ -2,7 +2,7 @@
  * Loads an application: `spaces`, the absolute path of a module (`.ts` runs directly), or a package's name. Reports its
  * errors before the host takes over any pool.
  */
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -28,7 +28,9 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
   try {
     found = await importModule(isAbsolute(name) ? pathToFileURL(name).href : packageUrl(name, folder));
   } catch (error) {
-    throw appFailure(name, error);
+    if (!isAbsolute(name) || !isIncomplete(error) || existsSync(name)) throw appFailure(name, error);
+    const reason = "there is no such file. Correct `app` in hotspare.yaml or --app, or copy the application there";
+    throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
   return checkApp(name, found);
 }

@@ -17,6 +17,14 @@ export function missingModule(app: string, configFile: string): string | null {
   return `This machine has no ${module}. No host can serve the pool without it.`;
 }
 
+/** For hosts that start now. @throws {HotspareError} HS_APP_INVALID if they could serve no pool for want of its file. */
+export function requireModule({ file, pools }: Pick<Config, "file" | "pools">): void {
+  const [first] = pools;
+  if (first === undefined || pools.some(({ app, run }) => run !== null || missingModule(app, file) === null)) return;
+  const reason = `there is no such file. Correct \`app\` in ${file}`;
+  throw new HotspareError("HS_APP_INVALID", { app: first.app, reason });
+}
+
 /** The template with a pool for `app`. @throws {HotspareError} HS_APP_INVALID if its file is absent. */
 export function withApp(template: string, app: string | undefined, file: string): string {
   if (app === undefined) return template;

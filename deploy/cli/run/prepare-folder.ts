@@ -16,6 +16,7 @@ import type { CommandContext } from "../terminal/command.ts";
 import {
   requireApart,
   requireApp,
+  requireModule,
   requireServer,
   withApp,
   withServer,
@@ -91,6 +92,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   if (isNew && !hasFiles(planned.vault.directory)) refuseEarlierData(planned);
   if (isNew && options.run === undefined) refuseServerData(planned);
   const { notes: omitted, ...chosen } = await nodesToStart(planned, clock);
+  if (chosen.hosts.length > 0) requireModule(planned);
   lockServerData(planned, isNew ? "name another folder with --data" : `write another folder into ${file}`);
   await checkPorts(chosen, isNew ? "Choose another block with --port" : `Its ports are in ${file}`);
   // First, because a run that is interrupted later leaves a cluster, whose next run makes no data.

@@ -10,7 +10,7 @@ import { watchedFolders } from "../../../deploy/cli/run/watch/watched-files.ts";
 import { folderVariable } from "../../../shared/config/server-folder.ts";
 import { freePorts } from "../../cluster/free-ports.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
-import { SILENT } from "../console.ts";
+import { hotspare, SILENT } from "../console.ts";
 
 const base = temporaryFolder();
 let clusters = 0;
@@ -168,6 +168,22 @@ test("up makes no new vault beside the hosts' data of an earlier cluster, says w
   expect(["vault", "hotspare.yaml"].filter((name) => existsSync(join(folder, name)))).toEqual([]);
   rmSync(data, { recursive: true });
   await prepareFolder({ folder, port: port! }, SILENT);
+});
+
+test("up and config check name the configuration whose application does not exist", async () => {
+  const folder = await cluster("pools: [{ id: main, app: ./ap.ts }]\n");
+  const [file, app] = [join(folder, "hotspare.yaml"), join(folder, "ap.ts")];
+  await expect(prepareFolder({ folder }, SILENT)).rejects.toMatchObject({
+    code: "HS_APP_INVALID",
+    message: expect.stringContaining(`${app}: there is no such file. Correct \`app\` in ${file}`),
+  });
+  const check = () => hotspare(["config", "check", "--config", file], { clock: SILENT.clock });
+  expect(await check()).toMatchObject({
+    code: 0,
+    err: expect.stringContaining(`pool main: This machine has no ${app}`),
+  });
+  writeFileSync(app, "");
+  expect(await check()).toMatchObject({ code: 0, err: "" });
 });
 
 test("up without its configuration says that the cluster runs a server, and finds it with --run and --data", async () => {

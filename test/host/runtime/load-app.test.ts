@@ -156,7 +156,7 @@ exports.schema = ${text};\nexports.default = () => {};`,
   });
 
   const wrong = [
-    ["an absent file", null, /Cannot find|Failed to load|no such/i],
+    ["an absent file", null, /no such file\. Correct `app` in hotspare\.yaml/],
     ["one that throws as it is loaded", 'throw new Error("boom");', /boom/],
     ["one without a default export", "export const app = 1;", /no default export/],
     ["a default export that is no function", "export default {};", /no default export that is a function/],
