@@ -77,9 +77,12 @@ export function serverText(server: PlacedCommand, data: string, file: string): s
   const place = dirname(resolve(file));
   const isProject = isInside(data, server.folder) && isInside(place, server.folder);
   const texts = [runText(server, file), isProject ? relative(place, data) : data];
-  const [run, folder] = texts.map((text) => JSON.stringify(text.replaceAll("${", "$${")));
+  const [run, folder] = texts.map((text) => JSON.stringify(literally(text)));
   return `run: ${run}, data: ${folder}`;
 }
+
+/** Keeps the configuration from taking a part of the text for a variable. */
+export const literally = (text: string): string => text.replaceAll("${", () => "$${");
 
 /**
  * A new cluster keeps its copy of the server's data in `folder`, which people delete when they want to begin anew.

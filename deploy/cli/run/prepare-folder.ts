@@ -22,6 +22,7 @@ import {
   withServer,
   type ServerOptions,
 } from "../init/chosen-app.ts";
+import { correctedServer, writeCorrection } from "../init/corrected-server.ts";
 import { initCluster, type Initialised, type InitOptions } from "../init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluster.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
@@ -85,7 +86,8 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   requireOwnProject(planned);
   for (const { data } of planned.pools) if (data !== null) checkServerFolder(data);
   requireApp(planned, options.app);
-  requireServer(planned, options);
+  const corrected = isNew ? null : correctedServer(planned, options);
+  if (corrected === null) requireServer(planned, options);
   if (options.load) requireSpaces(planned);
   const isKnown = existsSync(join(planned.vault.directory, clusterFileName));
   // The rest of a vault has an error of its own.
@@ -95,6 +97,8 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   if (chosen.hosts.length > 0) requireModule(planned);
   lockServerData(planned, isNew ? "name another folder with --data" : `write another folder into ${file}`);
   await checkPorts(chosen, isNew ? "Choose another block with --port" : `Its ports are in ${file}`);
+  // Only now: the cluster does not run.
+  const rewritten = corrected === null ? [] : [await writeCorrection(file, corrected, env)];
   // First, because a run that is interrupted later leaves a cluster, whose next run makes no data.
   const made = isNew ? madeData(options) : [];
   const { config } = await initialised({ file, template, env, random, clock }).catch((error: unknown) => {
@@ -113,7 +117,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
           ...made,
           ...notesOnOther(file),
         ]
-      : [...notesOn(planned, options), ...notesOnOther(file), ...omitted],
+      : [...notesOn(planned, options), ...rewritten, ...notesOnOther(file), ...omitted],
   };
 }
 

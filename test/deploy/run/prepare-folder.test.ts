@@ -186,6 +186,23 @@ test("up and config check name the configuration whose application does not exis
   expect(await check()).toMatchObject({ code: 0, err: "" });
 });
 
+test("up takes a corrected --run if the first command has never answered, and only then", async () => {
+  const folder = newFolder();
+  const [port] = await freePorts(PORTS_IN_BLOCK);
+  const start = (run: string) =>
+    prepareFolder({ folder, run, data: join(dirname(folder), "data"), port: port! }, SILENT);
+  const refusal = { code: "HS_USAGE", message: expect.stringContaining("change it there") };
+  await start("node sever.js");
+  await expect(start("node server.js")).rejects.toMatchObject(refusal);
+  mkdirSync(join(folder, "logs"));
+  writeFileSync(join(folder, "logs", "host-a.log"), '{"msg":"role changed"}\n');
+  const { notes, config } = await start("node server.js");
+  expect(notes).toContainEqual(expect.stringMatching(/^wrote node server.js into .* node sever.js has never answered/));
+  expect(config.pools[0]?.run).toMatch(/node server\.js$/);
+  writeFileSync(join(folder, "logs", "host-b.log"), '{"msg":"the program answers"}\n');
+  await expect(start("node other.js")).rejects.toMatchObject(refusal);
+});
+
 test("up without its configuration says that the cluster runs a server, and finds it with --run and --data", async () => {
   const folder = await cluster(SERVER);
   mkdirSync(join(folder, "data", "host-a", "pools", "main", "program"), { recursive: true });
