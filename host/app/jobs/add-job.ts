@@ -5,6 +5,7 @@ import type { Query } from "../app-worker.ts";
 import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { COMMIT_LSN, JOB_TIME, runInCommit } from "./tables/commit-values.ts";
+import { NO_JOB_TABLES } from "./tables/job-tables.ts";
 import { wrongJob } from "./wrong-job.ts";
 
 export interface JobOptions {
@@ -153,7 +154,7 @@ function namingTables<Result>(name: string, insert: () => Result): Result {
     return insert();
   } catch (error) {
     if (!reasonOf(error).includes("no such table: job")) throw error;
-    throw wrongJob(name, "the application has no tables for jobs. Add jobTables to its schema");
+    throw wrongJob(name, NO_JOB_TABLES);
   }
 }
 

@@ -2,6 +2,7 @@
 import { HotspareError } from "../../../shared/errors.ts";
 import type { Query } from "../app-worker.ts";
 import { callInRead, runInCommit } from "../jobs/tables/commit-values.ts";
+import { MISSING_JOB_TABLE, NO_JOB_TABLES } from "../jobs/tables/job-tables.ts";
 import type { Pool, Seen } from "../pool.ts";
 import { writeText } from "./worker-call-text.ts";
 import type { WorkerCall } from "./worker-messages.ts";
@@ -12,11 +13,13 @@ const MAX_READ_BYTES = 8 * 1024 * 1024;
 const VALUE_BYTES = 8;
 
 /** @param maxLetters limit of the rows as text; a write with more of them changes nothing. `null`: none. */
-export function handleWorkerCall(
-  pool: Pick<Pool, "read" | "write">,
-  call: WorkerCall,
-  maxLetters: number | null,
-): Promise<unknown> {
+export const handleWorkerCall: typeof runCall = (pool, call, maxLetters) =>
+  runCall(pool, call, maxLetters).catch((error: unknown) => {
+    if (error instanceof Error && MISSING_JOB_TABLE.test(error.message)) error.message += `: ${NO_JOB_TABLES}`;
+    throw error;
+  });
+
+function runCall(pool: Pick<Pool, "read" | "write">, call: WorkerCall, maxLetters: number | null): Promise<unknown> {
   const { queries } = call;
   if (call.type === "read")
     return pool.read(call.consistency, (db, seen) => checked(readAll(db, queries, seen), maxLetters));

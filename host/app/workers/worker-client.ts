@@ -63,10 +63,14 @@ export class WorkerClient implements WorkerPool {
   };
 
   async read(consistency: "linearizable" | "local", ...queries: readonly Query[]): Promise<readonly Row[][]> {
+    if (consistency !== "linearizable" && consistency !== "local")
+      throw misuse('the first argument must be "local" or "linearizable", as in pool.read("local", sql)');
     return await this.#call<Row[][]>({ type: "read", consistency, queries });
   }
 
   async write(key: string | null, ...queries: readonly Query[]): Promise<WorkerWritten> {
+    if (Array.isArray(key) || (queries.length === 0 && typeof key === "string" && /\s/.test(key)))
+      throw misuse("the first argument must be a key or null, as in pool.write(null, sql)");
     return await this.#call<WorkerWritten>({ type: "write", key, queries });
   }
 

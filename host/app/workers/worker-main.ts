@@ -68,7 +68,10 @@ async function run({
   process.on("message", (message: Exclude<ToAppWorker, { type: "start" }>) => client.hear(message));
   const stopped = new Promise((resolve) => client.signal.addEventListener("abort", resolve));
   const { default: worker } = (await importModule(pathToFileURL(module).href)) as { readonly default?: AppWorker };
-  if (typeof worker !== "function") throw new Error(`${module} has no default export that is a function`);
+  if (typeof worker !== "function")
+    throw new Error(
+      `${module} has no default export that is a function. For jobs write: export default runJobs({ … })`,
+    );
   await worker({
     pool: client,
     reach: (lsn) => client.reach(lsn),

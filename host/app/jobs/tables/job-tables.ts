@@ -64,3 +64,7 @@ export const jobTables: SchemaEntry = {
     ) strict;
   `,
 };
+
+/** What SQLite says to an application that lacks them, and what to do. */
+export const MISSING_JOB_TABLE = /no such table: (?:jobs|job_steps|job_schedules|job_workers|job_limits|job_guard)$/;
+export const NO_JOB_TABLES = "the application has no tables for jobs. Add jobTables to its schema";

@@ -1,4 +1,5 @@
 import { expect, it } from "vitest";
+import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
 
@@ -17,4 +18,22 @@ it("a worker cannot write a value that would lose its class on the way to the ho
       await expect(client.write(null, "select 1", [sql, ...values])).rejects.toMatchObject({ code: "HS_WRITE_DENIED" });
   }
   expect(sent).toEqual([]);
+});
+
+it("a worker's call that begins with its statement names the missing first argument", async () => {
+  const sent: unknown[] = [];
+  const client = new WorkerClient(parsePoolId("main"), (message) => void sent.push(message));
+  await expect(client.read("select 1" as never)).rejects.toThrow('pool.read("local", sql)');
+  await expect(client.read(["select ?", 1] as never, "select 2")).rejects.toThrow('pool.read("local", sql)');
+  await expect(client.write("delete from t")).rejects.toThrow("pool.write(null, sql)");
+  await expect(client.write(["delete from t"] as never, "select 2")).rejects.toThrow("pool.write(null, sql)");
+  expect(sent).toEqual([]);
+});
+
+it("a worker with jobs learns that its application lacks jobTables", async () => {
+  const fail = () => Promise.reject(new Error("no such table: job_schedules"));
+  const call = { type: "read", consistency: "local", queries: ["select 1 from job_schedules"] } as const;
+  await expect(handleWorkerCall({ read: fail, write: fail }, call, null)).rejects.toThrow(
+    "Add jobTables to its schema",
+  );
 });
