@@ -4,7 +4,7 @@ import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
 import type { Config, HostConfig, PoolConfig } from "../../../shared/config/settings/config.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
-import { assert, HotspareError } from "../../../shared/errors.ts";
+import { assert, HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { giverFor } from "../../../shared/vault/folder-owner.ts";
 import { parsePoolId, type PoolId } from "../../../shared/ids.ts";
 import { readFirstFormat } from "../../../host/vault/first-format.ts";
@@ -16,6 +16,7 @@ import { foldName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { lockDataFolder } from "../../../host/platform/data-lock.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
+  INSTALLED,
   withConfig,
   withExample,
   withJson,
@@ -26,6 +27,7 @@ import {
   type PoolOption,
 } from "../terminal/command.ts";
 import { findHost } from "../cluster/find-host.ts";
+import { leftOutTables } from "./match-tables.ts";
 import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
 import { SourceFile } from "./source-file.ts";
@@ -79,13 +81,20 @@ async function run(file: string, options: ImportOptions, context: CommandContext
     throw new HotspareError("HS_IMPORT_REFUSED", { file, pool: id, reason });
   }
   const source = new SourceFile(file, id);
+  let problems: readonly SchemaProblem[] = [];
   try {
-    const problems = findProblems(source, options.without);
-    if (!options.json) for (const line of problems.flatMap(problemLines)) context.warn(line);
+    const { without, unknown } = leftOutTables(source, options.without);
+    if (unknown !== null) throw source.refusal(unknown);
+    problems = findProblems(source, without);
     if (!options.json && source.caution !== null) context.warn(source.caution);
     const host = findHost(config, options.host ?? pool.preferred[0] ?? "");
     const app = await loadApp(appName(options.app ?? pool.app), dirname(config.file));
-    await importInto({ config, pool, host, app }, source, options, context);
+    await importInto({ config, pool, host, app }, source, { ...options, without }, context);
+  } catch (error) {
+    // They may explain a refusal. If the import succeeds, the application has mended them.
+    const isRefused = isHotspareError(error) && ["HS_IMPORT_REFUSED", "HS_SCHEMA_REFUSED"].includes(error.code);
+    if (isRefused && !options.json) for (const line of problems.flatMap(problemLines)) context.warn(line);
+    throw error;
   } finally {
     source.close();
   }
@@ -155,10 +164,13 @@ const appName = (app: string): string => (/^\.{0,2}\//.test(app) ? resolve(app) 
 // --- Output
 
 /** Needs no configuration: there may be no cluster yet. */
-function printSchema(file: string, { json, pool, without }: ImportOptions, { print, warn }: CommandContext): void {
+function printSchema(file: string, options: ImportOptions, { print, warn }: CommandContext): void {
+  const { json, pool } = options;
   const source = new SourceFile(file, parsePoolId(pool ?? "main"));
   let [problems, schema]: [readonly SchemaProblem[], readonly SuggestedEntry[]] = [[], []];
   try {
+    const { without, unknown } = leftOutTables(source, options.without);
+    if (unknown !== null && !json) warn(`${file}: ${unknown}`);
     [problems, schema] = [findProblems(source, without), suggestSchema(source, without)];
   } finally {
     source.close();
@@ -196,7 +208,11 @@ function tell(
   }
   const { slot, lsn, epoch } = published;
   context.print(`pool ${pool.id} has ${rows} rows: slot ${slot}, LSN ${lsn}, epoch ${epoch}, with a checkpoint`);
-  context.print(
-    `Next: run hotspare host --id ${host.id} --config ${place.config.file}; the host takes the pool over by itself. If all nodes are on this machine, hotspare up --folder ${dirname(place.config.file)} starts them`,
-  );
+  context.print(`Next: ${nextStep(place.config.file, host.id)}`);
 }
+
+/** Returns how people start the host that has imported. */
+export const nextStep = (file: string, host: string): string =>
+  file === INSTALLED
+    ? `run systemctl start hotspare-host@${host}; the host takes the pool over by itself. Then start the other hosts`
+    : `run hotspare host --id ${host} --config ${file}; the host takes the pool over by itself. If all nodes are on this machine, hotspare up --folder ${dirname(file)} starts them`;

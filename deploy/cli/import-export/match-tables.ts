@@ -26,13 +26,25 @@ export interface Match {
   readonly derived: readonly string[];
 }
 
+/** Returns the tables of `--without` as the file spells them. `unknown`: which it lacks, as a sentence; `null`: none. */
+export function leftOutTables(
+  source: SourceFile,
+  given: readonly string[] = [],
+): { readonly without: readonly string[]; readonly unknown: string | null } {
+  const tables = [...source.tables("table"), ...source.tables("virtual")];
+  const lacking = given.filter((name) => !tables.some((table) => same(table, name))).join(", ");
+  return {
+    without: tables.filter((table) => given.some((name) => same(table, name))),
+    unknown: lacking === "" ? null : `it has no table ${lacking} to leave out. Its tables are ${tables.join(", ")}`,
+  };
+}
+
 /** @throws {HotspareError} HS_IMPORT_REFUSED with everything that has no counterpart. */
 export function matchTables(source: SourceFile, state: DatabaseSync, without: readonly string[]): Match {
   const [ordinary, virtual] = [source.tables("table"), source.tables("virtual")];
-  const unknown = without.filter((name) => ![...ordinary, ...virtual].includes(name));
   const wanted = ordinary.filter((name) => !without.includes(name));
   const own = stateTables(state, "table");
-  const problems = unknown.map((name) => `it has no table ${name} to leave out`);
+  const problems: string[] = [];
   const derived = virtual.filter((name) => !without.includes(name));
   const ownDerived = stateTables(state, "virtual");
   for (const name of derived.filter((found) => !ownDerived.some((other) => same(other, found)))) {

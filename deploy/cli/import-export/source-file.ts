@@ -33,6 +33,9 @@ const MAGIC = "SQLite format 3\0";
 const NO_DATABASE =
   "it is not an SQLite database. To make one of a CSV file, create its table with sqlite3, and fill it with " +
   "`.import --csv --skip 1 <file> <table>`; docs/import-export.md shows this, also for JSON";
+/** The first bytes of their files. */
+const PACKERS = { gzip: "1f8b", zip: "504b0304", zstd: "28b52ffd", xz: "fd377a585a", bzip2: "425a68" };
+const DUMP = /^\s*(?:--|\/\*|(?:pragma|begin|create|insert|drop)[\s;])/i;
 
 export class SourceFile {
   readonly file: string;
@@ -114,7 +117,7 @@ export class SourceFile {
     } catch (error) {
       throw this.refusal(reasonOf(error), error);
     }
-    if (header.toString("latin1", 0, MAGIC.length) !== MAGIC) throw this.refusal(NO_DATABASE);
+    if (header.toString("latin1", 0, MAGIC.length) !== MAGIC) throw this.refusal(otherKind(header, this.file));
     return header[WRITE_VERSION_AT] === WAL_VERSION;
   }
 
@@ -155,6 +158,14 @@ export class SourceFile {
       throw error instanceof HotspareError ? error : this.refusal(`${reasonOf(error)}${users}`, error);
     }
   }
+}
+
+/** Returns what a file is that begins so, and how to make a database of it. */
+function otherKind(header: Buffer, file: string): string {
+  const [packer] = Object.entries(PACKERS).find(([, magic]) => header.toString("hex").startsWith(magic)) ?? [];
+  if (packer !== undefined) return `it is not an SQLite database: it is compressed with ${packer}. Unpack it first`;
+  if (!DUMP.test(header.toString("utf8")) && !file.endsWith(".sql")) return NO_DATABASE;
+  return `it is not an SQLite database, but SQL as text. If that is SQL of SQLite, make a database of it: sqlite3 new.db < ${basename(file)}`;
 }
 
 /** Returns what uses a collation that only the program of the file has, and what to do; empty after any other error. */

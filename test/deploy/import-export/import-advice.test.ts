@@ -1,0 +1,49 @@
+/** What `hotspare import` tells people beside its result. */
+import { writeFileSync } from "node:fs";
+import { gzipSync } from "node:zlib";
+import { afterEach, beforeEach, expect, it } from "vitest";
+import { nextStep } from "../../../deploy/cli/import-export/import.ts";
+import { INSTALLED } from "../../../deploy/cli/terminal/command.ts";
+import { PoolOnDisk } from "./pool-on-disk.ts";
+import { makeApp, makeFile } from "./sample-files.ts";
+
+let pool: PoolOnDisk;
+beforeEach(async () => {
+  pool = await PoolOnDisk.make();
+  makeFile(pool.path("source.db"), "create table log (text); create table f (id integer primary key)");
+  makeApp(pool.path("app.mjs"), [{ id: "log", sql: "create table log (id integer primary key, text)" }]);
+});
+afterEach(() => pool.end());
+
+const importFile = (file: string, ...args: readonly string[]) =>
+  pool.run("import", pool.path(file), "--app", pool.path("app.mjs"), ...args);
+
+it.each([
+  ["a dump", "PRAGMA foreign_keys=OFF;\nBEGIN TRANSACTION;\n", "sqlite3 new.db < given"],
+  ["a dump with a comment", "-- MySQL dump\n", "sqlite3 new.db < given"],
+  ["a compressed file", gzipSync("SQLite format 3"), "compressed with gzip. Unpack it first"],
+  ["an archive", "PK\u0003\u0004", "compressed with zip. Unpack it first"],
+  ["a table as text", "created,name\n1,a\n", "CSV"],
+])("import says how to make a database of %s", async (_, content, advice) => {
+  writeFileSync(pool.path("given"), content);
+  expect(await importFile("given")).toMatchObject({ code: 65, err: expect.stringContaining(advice) });
+});
+
+it("import lists the problems of the file's schema only when it refuses", async () => {
+  expect(await importFile("source.db")).toMatchObject({ code: 65, err: expect.stringContaining("table log: ") });
+  expect(await importFile("source.db", "--without", "f")).toMatchObject({ code: 0, err: "" });
+});
+
+it("import takes a table of --without in any case, and names an unknown one before anything else", async () => {
+  expect((await importFile("source.db", "--without", "F", "--dry-run")).code).toBe(0);
+  const unknown = "it has no table g to leave out. Its tables are f, log";
+  const { code, err } = await importFile("source.db", "--without", "g");
+  expect([code, err.split("\n")]).toEqual([65, [expect.stringContaining(unknown)]]);
+  const shown = await importFile("source.db", "--without", "g", "--schema");
+  expect(shown).toMatchObject({ code: 0, err: expect.stringContaining(unknown) });
+});
+
+it("import sends people to systemd on an installed machine", () => {
+  expect(nextStep(INSTALLED, "host-a")).toContain("systemctl start hotspare-host@host-a");
+  expect(nextStep("/shop/hotspare.yaml", "host-a")).toContain("hotspare up --folder /shop ");
+});
