@@ -86,7 +86,8 @@ export class AppServer {
     installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
-    warnOfListening(server.fastify, options.log);
+    let isLoading = true;
+    warnOfListening(server.fastify, options.log, () => isLoading);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
     try {
@@ -97,6 +98,7 @@ export class AppServer {
     } catch (error) {
       throw appFailure(options.app.name, error);
     }
+    isLoading = false;
     pool.open();
     return server;
   }
@@ -136,13 +138,13 @@ function answerUnknownRoutes(fastify: FastifyInstance): void {
   }
 }
 
-/** People paste it from a server of their own. With `await` it waits for the very plugin that calls it. */
-function warnOfListening(fastify: FastifyInstance, log: FastifyBaseLogger): void {
+/** People paste it from a server of their own. While the application loads it does nothing, because the loading would never end. */
+function warnOfListening(fastify: FastifyInstance, log: FastifyBaseLogger, isLoading: () => boolean): void {
   const listen = fastify.listen.bind(fastify) as (...options: readonly unknown[]) => unknown;
   const warning = (...options: readonly unknown[]): unknown => {
     const reason = `remove the call at ${placeOfCall(traceCall(warning), null)}. The host listens for it`;
     log.warn({ reason }, "the application calls listen");
-    return listen(...options);
+    return isLoading() ? Promise.resolve("") : listen(...options);
   };
   fastify.listen = warning as FastifyInstance["listen"];
 }

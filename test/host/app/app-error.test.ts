@@ -54,14 +54,13 @@ it("the host's log shows no failure when a client leaves during its upload", asy
   listener.close();
 });
 
-it("the host's log names the line in which an application calls listen", async () => {
-  let listening: Promise<string> | undefined;
-  const listens: App = (app) => {
-    listening = app.listen({ host: "127.0.0.1", port: 0 });
-  };
+it.each<[string, App]>([
+  ["with await", async (app) => void (await app.listen({ host: "127.0.0.1", port: 0 }))],
+  ["without await", async (app) => void app.listen({ host: "127.0.0.1", port: 0 })],
+])("an application that calls listen loads, and the host's log names that line: %s", async (_, listens) => {
   const app = { name: "test", register: listens, schema: [] };
   const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
-  await listening;
+  expect(own.fastify.server.listening).toBe(false);
   await own.close();
   const reason = expect.stringMatching(/^remove the call at \/.*app-error\.test\.ts:\d+:\d+\. The host listens/);
   expect(lines).toContainEqual(expect.objectContaining({ msg: "the application calls listen", reason }));
