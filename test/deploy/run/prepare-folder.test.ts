@@ -323,3 +323,10 @@ test("up refuses the data of a server that another cluster runs, names that clus
   expect(existsSync(second)).toBe(false);
   await expect(start(second, join(base, "other-data"))).resolves.toBeDefined();
 });
+
+test("up leaves a variable in braces in --run to the shell of the server", async () => {
+  const folder = newFolder();
+  const [port] = await freePorts(PORTS_IN_BLOCK);
+  const server = { run: "node server.js ${PORT}", data: join(dirname(folder), "data"), port: port! };
+  expect((await prepareFolder({ folder, ...server }, SILENT)).config.pools[0]?.run).toMatch(/server\.js \$\{PORT\}$/);
+});
