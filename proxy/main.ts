@@ -44,6 +44,7 @@ import { logNoTemporaryFile } from "./admin/log-event.ts";
 import { temporarySpoolFiles } from "./relay/upstream/spool-file.ts";
 import { heartbeatCaller } from "./notify/call-heartbeat.ts";
 import { noticeSender } from "./notify/send-notice.ts";
+import { HandshakeTrials } from "./nodes/handshake-trials.ts";
 import { startProxy } from "./proxy.ts";
 import { collectInOneThread, growV8YoungGeneration } from "../shared/runtime/v8-heap.ts";
 import { PassedListeners } from "./successor/passed-listeners.ts";
@@ -94,6 +95,10 @@ export async function runProxy(
   if (predecessor !== null && own !== undefined) await requireFreePorts(listeners, own);
   const decided = new DecisionApplier({ file: config.file, env: process.env, clock: systemClock, log });
   const members = watchMembers(config.vault.directory, { clock: systemClock, random: systemRandom });
+  let { hosts } = config;
+  const trials =
+    networks.identity("control") &&
+    new HandshakeTrials({ hosts: () => hosts, sockets: sockets.control, clock: systemClock });
   const proxy = await startProxy({
     members: members.states,
     onDecided: decided.onDecisions,
@@ -106,7 +111,7 @@ export async function runProxy(
     sockets,
     ...(predecessor && { predecessor }),
     keyIds: () => secret.keyIds(),
-    certificates: () => reportedConcerns(networks.identities),
+    certificates: () => [...reportedConcerns(networks.identities), ...(trials?.concerns ?? [])],
     eventFile: join(usualFolder(config.file, "logs"), `${id}.events`),
     openFiles: openFilesLimit(),
     openSpoolFile: temporarySpoolFiles({
@@ -162,6 +167,7 @@ export async function runProxy(
     effective: decided.effective,
     apply: (status) => {
       proxy.configure(status);
+      ({ hosts } = status.config);
       drills.configure(status.config.drills);
     },
   });
@@ -212,6 +218,7 @@ export async function runProxy(
   await Promise.all([told, reloader.stop(), decided.stop(), unwatchSecret(), unwatchTls()]);
   members.stop();
   drills.stop();
+  trials?.stop();
   await proxy.stop();
   log.info({ event: "stopped" }, "the proxy has stopped");
   process.exit(0);

@@ -20,3 +20,15 @@ export function reportedConcerns(
     return { reason: reason.slice(0, MAX_LETTERS), isRejected: same.some(({ isRejected }) => isRejected) };
   });
 }
+
+/** Words by which findings know the concern of `rejectedHandshake`. */
+export const NO_NEW_CONNECTIONS = "get no new connection to";
+
+/** For a host that a proxy may still reach by connections that are open. */
+export const rejectedHandshake = (host: string, reason: string): CertificateConcern => ({
+  reason: `tls.control.ca: orders ${NO_NEW_CONNECTIONS} ${host}, because a certificate is rejected: ${reason}`.slice(
+    0,
+    MAX_LETTERS,
+  ),
+  isRejected: true,
+});

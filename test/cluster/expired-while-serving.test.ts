@@ -2,7 +2,7 @@
  * All certificates expire while the cluster serves, and then the primary dies. Connections that are open go on, so the hosts
  * look well, but no order to take over arrives until somebody renews the certificates.
  */
-import { copyFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../certificates.ts";
@@ -46,4 +46,34 @@ describeWith(["faketime"], "a primary that dies after all certificates have expi
     install(60);
     await until(async () => ![primary, null].includes(await nodes.primary()));
   });
+});
+
+test("a machine that lacks the new CA is named while its old connections still work, until it has that CA", async () => {
+  const [old, next] = [new Authority("old CA"), new Authority("new CA")];
+  onTestFinished(() => void [old.remove(), next.remove()]);
+  const extra = "tls: { control: { cert: node.crt, key: node.key, ca: ca.crt } }";
+  const nodes = await Nodes.make({ hosts: 2, copies: true, extra });
+  onTestFinished(() => nodes.end());
+  const trust = (id: string, ...authorities: readonly Authority[]): void =>
+    writeFileSync(join(nodes.folder, id, "ca.crt"), authorities.map(({ ca }) => readFileSync(ca, "utf8")).join(""));
+  const install = (id: string, authority: Authority): void => {
+    const { cert, key } = authority.issue("node");
+    copyFileSync(cert, join(nodes.folder, id, "node.crt"));
+    copyFileSync(key, join(nodes.folder, id, "node.key"));
+  };
+  for (const id of [...nodes.ids, "."]) {
+    install(id, old);
+    trust(id, old, ...(id === "host-b" ? [] : [next]));
+  }
+  nodes.startAll();
+  await nodes.served();
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+
+  install("proxy-1", next);
+  const isSaid = async (): Promise<boolean> => (await nodes.output("status")).includes("no new connection to host-b");
+  await until(isSaid);
+  expect(await nodes.output("status")).not.toContain("no new connection to host-a");
+  expect(await nodes.output("doctor")).toContain("put the CAs of the certificates of all machines into tls.control.ca");
+  trust("host-b", old, next);
+  await until(async () => !(await isSaid()));
 });

@@ -1,4 +1,5 @@
 /** What needs attention about certificates. All nodes of a machine have the same ones, so each is named once. Pure. */
+import { NO_NEW_CONNECTIONS } from "../../../shared/tls/reported-concerns.ts";
 import { certificateCure } from "../issued-certificates.ts";
 import { sentence, step, warn, type Finding } from "./finding.ts";
 import { lastingError, trouble, warning, type FindingLine } from "./finding-line.ts";
@@ -12,8 +13,16 @@ const REPLACE = step(
 
 const ADD_CA = "add the new CA to the ca files of all other machines, unless they have it. This warning ends by itself";
 
-/** The certificate itself is good. */
-const isOfOtherCa = ({ reason }: Concern): boolean => reason.includes("another CA has signed the new certificate");
+const SHARE_CAS =
+  "put the CAs of the certificates of all machines into tls.control.ca on each machine, and check that each certificate names the address of its machine: nodes apply the files within seconds";
+
+const isOfTrial = ({ reason }: Concern): boolean => reason.includes(NO_NEW_CONNECTIONS);
+
+/** Returns what to do if the certificate itself may be good; `null`: it has to be replaced. */
+function caCure(concern: Concern): string | null {
+  if (isOfTrial(concern)) return SHARE_CAS;
+  return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : null;
+}
 
 /** Returns the reasons why nodes or clients do not reach others now, apart from what will be one. */
 export function certificateFindings(
@@ -26,7 +35,12 @@ export function certificateFindings(
   const found = [...hosts, ...proxies].flatMap(({ id, certificates: own = [] }) => own.map((one) => ({ id, ...one })));
   const all = found.filter(({ reason }) => certificateCure(reason) === null);
   const issued = found.filter(({ reason }) => certificateCure(reason) !== null);
-  const [rejected, expiring] = [all.filter((one) => one.isRejected), all.filter((one) => !one.isRejected)];
+  const expiring = all.filter((one) => !one.isRejected);
+  // A node that knows what is wrong with its certificate says more than a trial, and so does the finding on a host that is gone.
+  const isHidden = ({ reason }: Concern): boolean =>
+    hosts.some(({ id, health }) => health === "up" && reason.includes(`${NO_NEW_CONNECTIONS} ${id},`));
+  const isKnown = all.some((one) => one.isRejected && !isOfTrial(one));
+  const rejected = all.filter((one) => one.isRejected && (!isOfTrial(one) || (!isKnown && isHidden(one))));
   const isCause = rejected.length > 0 && pools.some(({ state }) => state === "waiting");
   const now = finding(rejected, "Nodes reject a certificate.", around);
   const soon = finding(expiring, "A certificate needs attention.", around);
@@ -67,7 +81,8 @@ function finding(concerns: readonly Concern[], headline: string, around: Around)
   const texts = [...Map.groupBy(concerns, ({ reason }) => reason)].map(
     ([reason, same]) => `${reason} (${same.map(({ id }) => id).join(", ")})`,
   );
-  const cure = concerns.every(isOfOtherCa) ? step(sentence(ADD_CA), "", "hotspare doctor") : REPLACE;
+  const [other = null, ...more] = new Set(concerns.map(caCure));
+  const cure = other === null || more.length > 0 ? REPLACE : step(sentence(other), "", "hotspare doctor");
   return [{ ...warn(headline, `${texts.join("; ")}.`, cure), lines: linesOf(concerns, around) }];
 }
 
@@ -80,7 +95,7 @@ function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Aroun
     const names = [...new Set(same.map(({ id }) => id))].join(", ");
     const keys = [...new Set(same.map(({ reason }) => keysIn(reason)))].join(", ");
     const replace = `replace the files of ${keys} on the machine of ${names}: nodes apply them within seconds`;
-    const mend = certificateCure(first.reason) ?? (isOfOtherCa(first) ? ADD_CA : replace);
+    const mend = certificateCure(first.reason) ?? caCure(first) ?? replace;
     const text = `${names}: ${first.reason}`;
     const links = { states: same.map(({ id }) => trouble.certificate(machineOf(id))) };
     return [first.isRejected ? lastingError("certificates", text, mend, links) : warning("certificates", text, mend)];

@@ -106,6 +106,8 @@ function strangerRemark(strangers: readonly MemberState[], here: string): Member
   return { isBad: true, text, mend: mendHere(mends[0], strangers, here) };
 }
 
+const OR_ADD_CA = "or, if it is still valid, add its CA to tls.control.ca of the others: nodes apply it within seconds";
+
 function mendHere(kind: Distrust | null | undefined, [first]: readonly MemberState[], here: string): string {
   switch (kind) {
     case "unreadable":
@@ -115,7 +117,7 @@ function mendHere(kind: Distrust | null | undefined, [first]: readonly MemberSta
     case "secret":
       return `copy the secret from the machine of ${first?.id} to ${here}: nodes apply it within seconds`;
     case "refused":
-      return `renew the certificate of ${here}: nodes apply it within seconds`;
+      return `renew the certificate of ${here}, ${OR_ADD_CA}`;
     case "certificate":
       return `check the clock, the CA and the certificate of ${here} first, then those of the members`;
     default:
@@ -189,8 +191,7 @@ function startOf({ id, problem }: MemberState): string {
   if (distrust === "secret") return `copy the secret from another machine to that of ${id}, and restart ${command}`;
   if (distrust === "tls")
     return `check that tls.control on the machine of ${id} is the same as on the others, and restart ${command}`;
-  if (distrust !== null)
-    return `renew the certificate that ${id} or this machine shows (${problem}): nodes apply it within seconds`;
+  if (distrust !== null) return `renew the certificate that ${id} or this machine shows (${problem}), ${OR_ADD_CA}`;
   return LATE.test(problem ?? "") ? `continue or restart ${command}` : `start ${command}`;
 }
 

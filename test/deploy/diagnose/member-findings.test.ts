@@ -144,7 +144,7 @@ describe("the doctor, about the members of the vault", () => {
     ],
     [
       "it refuses the TLS connection: the client's certificate is not trusted: CERT_HAS_EXPIRED",
-      "renew the certificate of this machine: nodes apply it within seconds",
+      "renew the certificate of this machine, or, if it is still valid, add its CA to tls.control.ca of the others: nodes apply it within seconds",
     ],
     [
       "it closed the connection without an answer. Check that tls.control is the same on both machines",
