@@ -18,7 +18,7 @@ import {
   type ConfigOption,
   type JsonOption,
 } from "../terminal/command.ts";
-import { missingModule } from "../init/chosen-app.ts";
+import { missingModules } from "../init/chosen-app.ts";
 import { registerConfigDiff } from "./config-diff.ts";
 import { registerConfigSet } from "./config-set.ts";
 import { replacedPools } from "./replaced-pools.ts";
@@ -47,10 +47,7 @@ function registerCheck(group: Command, context: CommandContext): void {
 async function check(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
   context.print(json ? JSON.stringify({ ok: true, ...summary(config) }) : describe(config));
   if (config.vault.id !== null) warnOfSecret(config, context);
-  for (const { id, app } of config.pools) {
-    const missing = missingModule(app, config.file);
-    if (missing !== null) context.warn(`pool ${id}: ${missing}`);
-  }
+  for (const missing of missingModules(config)) context.warn(missing);
   const replaced = await replacedPools(config, context);
   if (replaced !== null) context.warn(replaced);
 }

@@ -17,13 +17,12 @@ export function missingModule(app: string, configFile: string): string | null {
   return `This machine has no ${module}. No host can serve the pool without it.`;
 }
 
-/** For hosts that start now. @throws {HotspareError} HS_APP_INVALID if they could serve no pool for want of its file. */
-export function requireModule({ file, pools }: Pick<Config, "file" | "pools">): void {
-  const [first] = pools;
-  if (first === undefined || pools.some(({ app, run }) => run !== null || missingModule(app, file) === null)) return;
-  const reason = `there is no such file. Correct \`app\` in ${file}`;
-  throw new HotspareError("HS_APP_INVALID", { app: first.app, reason });
-}
+/** Returns a warning for each pool whose application this machine lacks. */
+export const missingModules = ({ file, pools }: Pick<Config, "file" | "pools">): readonly string[] =>
+  pools.flatMap(({ id, app }) => {
+    const missing = missingModule(app, file);
+    return missing === null ? [] : [`pool ${id}: ${missing} Check \`app\` in ${file}`];
+  });
 
 /** The template with a pool for `app`. @throws {HotspareError} HS_APP_INVALID if its file is absent. */
 export function withApp(template: string, app: string | undefined, file: string): string {

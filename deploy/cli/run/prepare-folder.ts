@@ -14,9 +14,9 @@ import { clusterFileName } from "../../../shared/vault/layout.ts";
 import { probeVault } from "../../../shared/vault/probe-vault.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import {
+  missingModules,
   requireApart,
   requireApp,
-  requireModule,
   requireServer,
   withApp,
   withServer,
@@ -94,7 +94,6 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   if (isNew && !hasFiles(planned.vault.directory)) refuseEarlierData(planned);
   if (isNew && options.run === undefined) refuseServerData(planned);
   const { notes: omitted, ...chosen } = await nodesToStart(planned, clock);
-  if (chosen.hosts.length > 0) requireModule(planned);
   lockServerData(planned, isNew ? "name another folder with --data" : `write another folder into ${file}`);
   await checkPorts(chosen, isNew ? "Choose another block with --port" : `Its ports are in ${file}`);
   // Only now: the cluster does not run.
@@ -117,7 +116,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
           ...made,
           ...notesOnOther(file),
         ]
-      : [...notesOn(planned, options), ...rewritten, ...notesOnOther(file), ...omitted],
+      : [...notesOn(planned, options), ...rewritten, ...missingModules(config), ...notesOnOther(file), ...omitted],
   };
 }
 

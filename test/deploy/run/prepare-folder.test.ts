@@ -173,10 +173,9 @@ test("up makes no new vault beside the hosts' data of an earlier cluster, says w
 test("up and config check name the configuration whose application does not exist", async () => {
   const folder = await cluster("pools: [{ id: main, app: ./ap.ts }]\n");
   const [file, app] = [join(folder, "hotspare.yaml"), join(folder, "ap.ts")];
-  await expect(prepareFolder({ folder }, SILENT)).rejects.toMatchObject({
-    code: "HS_APP_INVALID",
-    message: expect.stringContaining(`${app}: there is no such file. Correct \`app\` in ${file}`),
-  });
+  expect((await prepareFolder({ folder }, SILENT)).notes).toContain(
+    `pool main: This machine has no ${app}. No host can serve the pool without it. Check \`app\` in ${file}`,
+  );
   const check = () => hotspare(["config", "check", "--config", file], { clock: SILENT.clock });
   expect(await check()).toMatchObject({
     code: 0,
