@@ -31,6 +31,7 @@ import {
   proxyAt,
   reportOf,
   stepHolders,
+  unableFor,
   type HolderEvent,
 } from "../core/addresses/step-holders.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
@@ -136,7 +137,8 @@ export class AddressKeeper {
 
   status(): readonly AddressStatus[] {
     const states = this.#movers?.states() ?? new Map<string, string>();
-    const isAlone = isCutOff(this.#state, this.#options.clock.monotonicMs(), this.#rules);
+    const nowMs = this.#options.clock.monotonicMs();
+    const isAlone = isCutOff(this.#state, nowMs, this.#rules);
     return this.#addresses.map(({ ip, on, pool }) => {
       const [address, holder] = [bareIp(ip), this.#holders.get(bareIp(ip)) ?? null];
       // When all proxies start, several may ask for an address. A late one then hears the machine of the first.
@@ -146,7 +148,9 @@ export class AddressKeeper {
       // A machine that finishes connections hears the next holder.
       const rival = holder === this.#options.self ? rivalOf(states.get(address)) : null;
       const rivalProxy = rival === null ? null : proxyAt(this.#state, rival);
-      return { ip, on, pool, holder, problem, rival, ...(rivalProxy === null ? {} : { rivalProxy }) };
+      const unable = unableFor(this.#state, address, nowMs, this.#rules);
+      const more = { ...(rivalProxy !== null && { rivalProxy }), ...(unable.length > 0 && { unable }) };
+      return { ip, on, pool, holder, problem, rival, ...more };
     });
   }
 

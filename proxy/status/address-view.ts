@@ -2,7 +2,7 @@
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { AddressStatus } from "./status-view.ts";
 
-export interface ClusterAddress extends Omit<AddressStatus, "problem" | "rival" | "rivalProxy"> {
+export interface ClusterAddress extends Omit<AddressStatus, "problem" | "rival" | "rivalProxy" | "unable"> {
   /** Proxies that say that they have it. Several do not hear one another. */
   readonly claimants: readonly string[];
   /** Proxies that name another holder than the one here: they do not hear one another. */
@@ -44,7 +44,7 @@ interface Told {
  * @param chosen the view of the cluster that is shown; @param views all that answered, this one included.
  */
 export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly ClusterAddress[] {
-  return (chosen.addresses ?? []).map(({ ip, on, pool, holder: named }) => {
+  return (chosen.addresses ?? []).map(({ ip, on, pool, holder: named, unable = [] }) => {
     const told = views.flatMap(({ self = "", addresses = [] }) =>
       addresses.filter((address) => address.ip === ip).map((found) => ({ proxy: self, ...found })),
     );
@@ -53,6 +53,7 @@ export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly
       problems.some(({ proxy }) => proxy === holder) ? null : holder;
     const claimants = told.filter(({ proxy, holder }) => believed(holder) === proxy).map(({ proxy }) => proxy);
     const holder = believed(named) ?? claimants[0] ?? null;
+    const heard = unable.filter((proxy) => proxy !== holder && told.every((one) => one.proxy !== proxy));
     return {
       ip,
       on,
@@ -61,7 +62,7 @@ export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly
       claimants,
       doubted: told.filter((one) => believed(one.holder) !== holder).map(({ proxy }) => proxy),
       able: told.filter(({ problem }) => problem === null).map(({ proxy }) => proxy),
-      problems,
+      problems: [...problems, ...heard.map((proxy) => ({ proxy, reason: SAID_THERE }))],
       rivals: strangers(
         told.flatMap(({ proxy, rival = null, rivalProxy: other }) =>
           rival === null ? [] : [{ proxy, hardware: rival, ...(other === undefined ? {} : { other }) }],
@@ -123,4 +124,4 @@ export function withAnswers(
   });
 }
 
-const SAID_THERE = "hotspare doctor on that machine says why";
+export const SAID_THERE = "hotspare doctor on that machine says why";

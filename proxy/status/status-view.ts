@@ -139,6 +139,8 @@ const AddressStatus = Type.Object({
   rival: Type.Optional(orNull(Type.String())),
   /** The proxy of that machine. Absent: the machine is not known as one of the cluster. */
   rivalProxy: Type.Optional(Type.String()),
+  /** Other living proxies whose machines could not take it over, by their beats. Absent: none, or an older proxy. */
+  unable: Type.Optional(Type.Array(Type.String())),
 });
 export const View = Type.Object({
   cluster: Type.String(),

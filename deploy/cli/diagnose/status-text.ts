@@ -8,7 +8,7 @@ import { membersRemark, strangersHere, type MemberState } from "../../../shared/
 import { jobRemarks } from "../../../shared/wire/job-report.ts";
 import { programRemarks } from "../../../shared/wire/program-report.ts";
 import { isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
-import { rivalText } from "../../../proxy/status/address-view.ts";
+import { SAID_THERE, rivalText } from "../../../proxy/status/address-view.ts";
 import { noSuccessorText } from "./no-successor.ts";
 import { roleText } from "./role-text.ts";
 import type { HostStatus, PoolStatus, BackupStatus } from "../../../proxy/status/status-view.ts";
@@ -184,7 +184,7 @@ function addressTable({ addresses }: ClusterStatus, colours: boolean): string {
       [
         ...(doubted.length === 0 ? [] : [`${doubted.join(", ")} sees another holder`]),
         ...rivals.map(rivalText),
-        ...problems.map(({ proxy, reason }) => `${proxy}: ${reason}`),
+        ...problems.map(({ proxy, reason }) => `${proxy}${reason === SAID_THERE ? " cannot have it" : ""}: ${reason}`),
       ].join("; "),
     ),
   ]);

@@ -227,6 +227,12 @@ function gapAfter({ heardMs, gapMs }: HolderPeer, nowMs: number): number {
   return nowMs - heardMs > MAX_SILENT_MS ? faded : Math.max(nowMs - heardMs, faded);
 }
 
+/** Returns the other proxies that this one hears, and whose machines cannot have the address. */
+export const unableFor = (state: HolderState, address: string, nowMs: number, rules: HolderRules): NodeId[] =>
+  membersOf(state, nowMs, rules)
+    .filter(({ id, fitness }) => id !== rules.self && !fitness.leaving && !fitness.able.includes(address))
+    .map(({ id }) => id);
+
 /** Returns this proxy and all that it hears, in the order of the configuration. */
 function membersOf(state: HolderState, nowMs: number, { self, proxies }: HolderRules): readonly Member[] {
   return proxies.flatMap((id): Member[] => {

@@ -42,7 +42,7 @@ function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {
 const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
   problems.map(({ proxy, reason }) => {
     const advice = addressAdvice({ ip, on, proxy, reason });
-    const why = `This machine cannot have it: ${reason}.`;
+    const why = `Its machine cannot have it: ${reason}.`;
     const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ip} over: ${reason}`, advice);
     return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, reason)), lines: [line] };
   });
