@@ -6,7 +6,7 @@ import type { Cancel, Clock } from "../../shared/clock.ts";
 import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { Log } from "../../shared/log.ts";
-import type { Space, Vault } from "../../shared/vault/vault.ts";
+import { MIN_FREE, type Space, type Vault } from "../../shared/vault/vault.ts";
 
 export interface VaultSpaceMonitorOptions {
   readonly vault: Pick<Vault, "space">;
@@ -16,8 +16,6 @@ export interface VaultSpaceMonitorOptions {
   readonly log: Log;
 }
 
-/** Writes are refused below these limits. */
-export const MIN_FREE: Space = { freeBytes: 64 * 1024 * 1024, freeInodes: 1000 };
 const INTERVAL_MS = 2000;
 
 export class VaultSpaceMonitor {

@@ -28,6 +28,7 @@ import type { LocalState } from "./local-state.ts";
 import type { AppliedListener } from "../commit/pool-access.ts";
 import { CopyWatch } from "./copy-watch.ts";
 import type { ReplicaHooks } from "./replica-hooks.ts";
+import { EntryRoom } from "./entry-room.ts";
 import { SchemaFitness } from "./schema-fitness.ts";
 import { SchemaWork, STALLED_MS, type Work } from "./schema-work.ts";
 import type { StartSchemaProcess } from "../store/schema-process.ts";
@@ -86,8 +87,9 @@ export class ReplicaEffects {
     const { id, schema, clock, startSchemaProcess: start = null } = options;
     const store = (): Store => options.localState.store;
     this.copy = new CopyWatch(() => store().file, clock);
-    this.#fitness = new SchemaFitness({ id, schema, start, clock, onTried: () => this.#judgeSchema() });
-    this.#schemaWork = new SchemaWork({ id, schema, store, start, clock });
+    const room = new EntryRoom({ vault: options.vault, clock, onChange: () => this.#judgeSchema() });
+    this.#fitness = new SchemaFitness({ id, schema, start, room, clock, onTried: () => this.#judgeSchema() });
+    this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock });
   }
 
   /** What this host does that may take long; `null`: nothing. */

@@ -15,12 +15,14 @@ import type { SchemaProcess, StartSchemaProcess } from "../store/schema-process.
 import type { Store } from "../store/store.ts";
 import { withEntryPlace } from "../store/schema/entry-place.ts";
 import { idsIn, type SchemaEntry } from "../store/schema/schema-entries.ts";
+import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaFitnessOptions {
   readonly id: PoolId;
   readonly schema: readonly SchemaEntry[];
   /** `null`: entries are only tried without rows. */
   readonly start: StartSchemaProcess | null;
+  readonly room: Pick<EntryRoom, "lack" | "watch" | "stop">;
   readonly clock: Clock;
   /** Called when a trial has ended: `judge` may return something else. */
   readonly onTried: () => void;
@@ -65,6 +67,10 @@ export class SchemaFitness {
 
   /** Returns why the host could not open the pool, or `null`. Checks again when the schema of the state has changed. */
   judge(store: Store): string | null {
+    return this.#judgeEntries(store) ?? this.#options.room.lack?.message ?? null;
+  }
+
+  #judgeEntries(store: Store): string | null {
     const { schema, start, clock } = this.#options;
     const known = this.#judged;
     const isKnown = known?.applied === String(store.schema) && known.writeVersion === store.head?.writeVersion;
@@ -90,7 +96,8 @@ export class SchemaFitness {
   /** Remembers a failed attempt, if a schema entry was refused: only that fails again, until the rows change. */
   failed(store: Store, error: unknown): void {
     if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") return;
-    this.#remember(store, this.reasonOf(error));
+    // A lack of room ends as soon as there is some.
+    this.#remember(store, error === this.#options.room.lack ? null : this.reasonOf(error));
     if (this.#options.start !== null) this.#nextTrialMs = this.#options.clock.monotonicMs() + MIN_PAUSE_MS;
   }
 
@@ -103,6 +110,7 @@ export class SchemaFitness {
   stop(): void {
     this.#trial?.kill("it is not needed any more");
     this.#trial = null;
+    this.#options.room.stop();
     this.#untried = null;
     this.#trialMs = null;
     this.#nextTrialMs = Number.POSITIVE_INFINITY;
@@ -120,7 +128,8 @@ export class SchemaFitness {
     try {
       mkdirSync(folder, { recursive: true });
       trial.lowerPriority();
-      await trial.ask({ type: "try", entries: schema, copy: join(folder, "state.db") });
+      const { rowBytes = 0 } = await trial.ask({ type: "try", entries: schema, copy: join(folder, "state.db") });
+      if (this.#trial === trial) await this.#options.room.watch(ids, rowBytes);
     } catch (error) {
       failure = error;
     }

@@ -11,6 +11,7 @@ import { mayTakeLong } from "../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../store/schema-process.ts";
 import { idsIn, type SchemaEntry } from "../store/schema/schema-entries.ts";
 import type { OperationsBatch, Store } from "../store/store.ts";
+import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaWorkOptions {
   readonly id: PoolId;
@@ -18,6 +19,7 @@ export interface SchemaWorkOptions {
   readonly store: () => Store;
   /** `null`: the pool's own thread does everything. */
   readonly start: StartSchemaProcess | null;
+  readonly room: Pick<EntryRoom, "require">;
   readonly clock: Clock;
 }
 
@@ -65,12 +67,15 @@ export class SchemaWork {
   /** Returns the next missing entries; `null`: the state has all. Call `end` after the last step. */
   next(): SchemaStep | null {
     const { store, schema, start } = this.#options;
-    if (this.#isPartial) return { operations: [], begin: () => this.#run() };
+    if (this.#isPartial) return { operations: [], begin: () => this.#run(null) };
     const operations = store().pendingSchema(schema);
     if (operations.length === 0) return null;
     if (start === null || (this.#process === null && !mayTakeLong(operations, store().head))) return { operations };
-    this.#begin(`runs schema entry ${idsIn(operations).join(", ")}`.slice(0, MAX_TEXT));
-    return { operations, begin: () => this.#run() };
+    const ids = idsIn(operations)
+      .join(", ")
+      .slice(0, MAX_TEXT / 2);
+    this.#begin(`runs schema entry ${ids}`);
+    return { operations, begin: () => this.#run(ids) };
   }
 
   mayTakeLong({ record }: EncodedRecord): boolean {
@@ -103,12 +108,14 @@ export class SchemaWork {
     this.#work = null;
   }
 
-  /** Runs the next entries, and holds their transaction open until the record is published. */
-  async #run(): Promise<OperationsBatch> {
+  /** Runs the next entries, and holds their transaction open until the record is published. `ids`: `null` for a later part. */
+  async #run(ids: string | null): Promise<OperationsBatch> {
     const store = this.#options.store();
     const takeBack = store.lend(() => this.end());
     try {
-      const { operations, isPartial } = await this.#ask({ type: "run", entries: this.#options.schema });
+      const { operations, isPartial, rowBytes = 0 } = await this.#ask({ type: "run", entries: this.#options.schema });
+      if (ids !== null)
+        await this.#options.room.require(ids, rowBytes).catch((error: unknown) => (this.end(), Promise.reject(error)));
       return {
         operations,
         commitThere: async (head) => {

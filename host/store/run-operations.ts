@@ -152,6 +152,13 @@ function judged(
 const bytesOf = (operations: readonly Operation[]): number =>
   operations.reduce((sum, operation) => sum + (operation.type === "changes" ? operation.changeset.byteLength : 0), 0);
 
+/** Returns the size of the rows that go into the journal, with those of later records of an unfinished entry. */
+export function rowBytesOf({ published, staged }: RunResult): number {
+  const values = published.flatMap((operation) => (operation.type === "sql" ? operation.parameters : []));
+  const parts = [...values.filter((value) => value instanceof Uint8Array), ...(staged?.parts ?? [])];
+  return parts.reduce((sum, part) => sum + part.byteLength, bytesOf(published));
+}
+
 /** Returns the id of an entry from the operation that records it. */
 function entryId(next: Operation | undefined): string {
   assert(next?.type === "sql" && next.sql === RECORD_ENTRY, "an entry of the schema is followed by its record");

@@ -33,14 +33,14 @@ function answer(message: SchemaAnswer): void {
 
 async function perform(request: SchemaRequest): Promise<SchemaAnswer> {
   if (request.type === "try") {
-    await trySchema({ file, ...request });
-    return { type: "done", operations: [], isPartial: false };
+    const rowBytes = await trySchema({ file, ...request });
+    return { type: "done", operations: [], isPartial: false, rowBytes };
   }
   store ??= openOwn();
   switch (request.type) {
     case "run":
       open = store.beginOperations(store.pendingSchema(request.entries));
-      return { type: "done", operations: open.operations, isPartial: store.isPublishingEntry };
+      return { type: "done", operations: open.operations, isPartial: store.isPublishingEntry, rowBytes: open.rowBytes };
     case "commit":
       open?.commit(request.head);
       break;

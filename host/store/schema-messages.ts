@@ -21,6 +21,11 @@ export type SchemaRequest =
   | { readonly type: "try"; readonly entries: readonly SchemaEntry[]; readonly copy: string };
 
 export type SchemaAnswer =
-  /** `operations`: what `run` has to publish. `isPartial`: an entry takes more records. */
-  | { readonly type: "done"; readonly operations: readonly Operation[]; readonly isPartial: boolean }
+  /** `operations`: what `run` has to publish. `isPartial`: an entry takes more records. `rowBytes`: see `OperationsBatch`. */
+  | {
+      readonly type: "done";
+      readonly operations: readonly Operation[];
+      readonly isPartial: boolean;
+      readonly rowBytes?: number | undefined;
+    }
   | { readonly type: "failed"; readonly error: ThreadError };

@@ -23,7 +23,7 @@ import { RowHistory } from "./changes/row-history.ts";
 import { readHead, readNamedSuccessor, readStable, writeHead, writeStable } from "./meta.ts";
 import { rehearseSchema } from "./rehearse-schema.ts";
 import { DROP_STAGED, hasStaged, type StagedEntry } from "./operations/staged-changes.ts";
-import { runOperations, type RunResult } from "./run-operations.ts";
+import { rowBytesOf, runOperations, type RunResult } from "./run-operations.ts";
 import { missingEntries, readSchemaIds, type SchemaEntry } from "./schema/schema-entries.ts";
 import { SchemaView } from "./schema/schema-view.ts";
 import { KEY_TTLS, purgeOperations, type KeyTtls } from "./idempotency-keys.ts";
@@ -323,9 +323,11 @@ export class SqliteStore implements Store {
     return this.#history;
   }
 
-  #operationsBatch(open: Pick<Batch, "rollback">, { published: operations, staged }: RunResult): OperationsBatch {
+  #operationsBatch(open: Pick<Batch, "rollback">, ran: RunResult): OperationsBatch {
+    const { published: operations, staged } = ran;
     return {
       operations,
+      rowBytes: rowBytesOf(ran),
       commit: (head) => {
         assert(this.#open === open, "these operations are still open");
         this.#writeMeta(this.#applier, head);

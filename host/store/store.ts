@@ -114,6 +114,8 @@ export interface Batch {
 export interface OperationsBatch extends Pick<Batch, "commit" | "rollback"> {
   /** Operations to publish: definitions of schema entries, and the rows that they changed. */
   readonly operations: readonly Operation[];
+  /** Size of their rows, with those of later records of the same entry; absent: unknown. */
+  readonly rowBytes?: number;
   /** If another process ran them: lets it commit. `commit` then takes the result over. Rejects if that failed. */
   readonly commitThere?: (head: Head) => Promise<void>;
 }

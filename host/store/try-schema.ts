@@ -6,9 +6,9 @@ import { rmSync, statfsSync } from "node:fs";
 import { dirname } from "node:path";
 import { backup, DatabaseSync } from "node:sqlite";
 import { HotspareError } from "../../shared/errors.ts";
-import { RECORD_FORMATS } from "../../shared/formats/journal/record-versions.ts";
+import { RECORD_FORMATS, RICH_SCHEMA_FORMAT } from "../../shared/formats/journal/record-versions.ts";
 import { readHead } from "./meta.ts";
-import { runOperations } from "./run-operations.ts";
+import { rowBytesOf, runOperations } from "./run-operations.ts";
 import { missingEntries, type SchemaEntry } from "./schema/schema-entries.ts";
 import { SchemaView } from "./schema/schema-view.ts";
 import { SqliteConnection } from "./sqlite/connection.ts";
@@ -28,10 +28,11 @@ const MIN_ROOM_BYTES = 64 * MIB;
 const PAGES_PER_STEP = 1024;
 
 /**
+ * Returns the size of the rows that the entries would put into the journal; 0: unknown.
  * @throws {HotspareError} HS_SCHEMA_REFUSED if an entry fails; HS_DATA_UNSUITABLE if the disk has no room for the trial.
  * The trial begins only if it leaves the host as much as the state has.
  */
-export async function trySchema({ file, copy, entries }: SchemaTrial): Promise<void> {
+export async function trySchema({ file, copy, entries }: SchemaTrial): Promise<number> {
   removeCopy(copy);
   const source = new DatabaseSync(file, { readOnly: true });
   try {
@@ -47,14 +48,14 @@ export async function trySchema({ file, copy, entries }: SchemaTrial): Promise<v
       throw new HotspareError("HS_DATA_UNSUITABLE", { directory: dirname(copy), reason });
     }
     await backup(source, copy, { rate: PAGES_PER_STEP });
-    run(copy, entries, Math.ceil(maxBytes / pageBytes));
+    return run(copy, entries, Math.ceil(maxBytes / pageBytes));
   } finally {
     source.close();
     removeCopy(copy);
   }
 }
 
-function run(copy: string, entries: readonly SchemaEntry[], maxPages: number): void {
+function run(copy: string, entries: readonly SchemaEntry[], maxPages: number): number {
   const database = new DatabaseSync(copy, { enableForeignKeyConstraints: false });
   try {
     database.exec(`pragma journal_mode = delete; pragma synchronous = off; pragma max_page_count = ${maxPages}`);
@@ -65,7 +66,9 @@ function run(copy: string, entries: readonly SchemaEntry[], maxPages: number): v
     connection.begin();
     const missing = missingEntries(connection, entries, version);
     const bounds = { maxBytes: Number.POSITIVE_INFINITY, writeVersion: version };
-    runOperations(connection, new SchemaView(connection), missing, bounds);
+    const ran = runOperations(connection, new SchemaView(connection), missing, bounds);
+    // In an older format every host repeats a large entry, and the journal has only its text.
+    return version < RICH_SCHEMA_FORMAT ? 0 : rowBytesOf(ran);
   } finally {
     database.close();
   }

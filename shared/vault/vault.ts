@@ -54,6 +54,9 @@ export interface Space {
   readonly freeInodes: number;
 }
 
+/** Hosts refuse writes below these limits. */
+export const MIN_FREE: Space = { freeBytes: 64 * 1024 * 1024, freeInodes: 1000 };
+
 export interface Vault {
   /** Creates `name` with `content` if it is absent: first makes the contents durable, then adds the name, then syncs the folder. */
   put(name: VaultName, content: Content, options?: PutOptions): Promise<PutResult>;

@@ -1,12 +1,19 @@
 /**
- * `spaces`; the second version, which HOTSPARE_TEST_APP selects, has an additional table and route. Two others only have an
- * entry that takes long, or that does not suit the rows.
+ * `spaces`; the second version, which HOTSPARE_TEST_APP selects, has an additional table and route. Others only have an
+ * entry that takes long, that writes much, or that does not suit the rows.
  */
 import type { App, SchemaEntry } from "hotspare";
 import * as spaces from "../../host/spaces/plugin.ts";
 
 const NEWER = process.env["HOTSPARE_TEST_APP"] === "2";
 const SEEN = { id: "seen", sql: "create table seen (id text primary key not null) strict" };
+
+const large = (mebibytes: number): SchemaEntry => ({
+  id: "large",
+  sql: `create table large (n integer primary key, bytes blob);
+    with recursive count (i) as (select 1 union all select i + 1 from count where i < ${mebibytes})
+    insert into large select i, zeroblob(1048576) from count`,
+});
 
 const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
   "2": SEEN,
@@ -16,6 +23,8 @@ const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
       with recursive count (i) as (select 1 union all select i + 1 from count where i < 25000000)
       insert into slow select max(i) from count`,
   },
+  "40 MiB": large(40),
+  "70 MiB": large(70),
   wrong: { id: "wrong", sql: "create unique index one_for_each_space on documents (space)" },
 };
 const added = ENTRIES[process.env["HOTSPARE_TEST_APP"] ?? ""];

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { MIN_FREE } from "../../host/node/vault-space-monitor.ts";
+import { MIN_FREE } from "../../shared/vault/vault.ts";
 import { readSource, root } from "../source-code.ts";
 
 const page = readFileSync(join(root, "docs/monitoring.md"), "utf8");

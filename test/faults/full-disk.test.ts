@@ -3,12 +3,13 @@
  * Writes that cannot be stored are rejected with a correct reason. When there is space again, everything continues by
  * itself.
  */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, statfsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { CopyWatch } from "../../host/replica/copy-watch.ts";
 import { systemClock } from "../../shared/system-clock.ts";
+import { ON_LOOPBACK } from "../cluster/nodes.ts";
 import { until } from "../until.ts";
 import { Ballast, MEGABYTE } from "./ballast.ts";
 import { FaultedCluster } from "./faulted-cluster.ts";
@@ -255,5 +256,40 @@ describeWith(["tmpfs"], "a standby whose folder for an ordinary server cannot be
     await until(async () => !(await isSaid("MiB left")));
     await nodes.command("switchover", "--to", standby);
     expect(await post()).toBe("2");
+  });
+});
+
+const VERSIONED = join(import.meta.dirname, "../cluster/versioned-app.ts");
+
+describeWith(["tmpfs"], "a schema entry whose rows do not fit into the vault", () => {
+  test.each([
+    ["a standby that has tried it", 2, 40],
+    ["the only host, with an entry of several records,", 1, 70],
+  ])("%s says how much room it needs, uses none, and runs it when there is enough", async (_, hosts, size) => {
+    let version = "1";
+    const cluster = await FaultedCluster.make({
+      hosts,
+      extra: `pools: [{ id: main, app: "${VERSIONED}" }]`,
+      placement: { ...ON_LOOPBACK, environment: () => ({ HOTSPARE_TEST_APP: version }) },
+      disk: (point) => mountMemory(point, "size=400m"),
+    });
+    const { nodes, vault } = cluster;
+    nodes.startAll();
+    const primary = await nodes.served();
+    const ballast = new Ballast(vault);
+    ballast.leaveBytes(100 * MEGABYTE);
+    const next = [...nodes.hosts.keys()].find((id) => id !== primary) ?? primary;
+    await nodes.signal(next, "SIGTERM");
+    version = `${size} MiB`;
+    nodes.start(next);
+    const need = `it writes ${size + 1} MiB, so the vault needs ${size + 65} MiB of free space`;
+    await until(async () => (await nodes.output("status")).includes(need));
+    if (next !== primary) await nodes.signal(primary, "SIGTERM");
+    await until(async () => (await nodes.output("doctor")).includes("make that much room in the vault"));
+    const { bavail, bsize } = statfsSync(vault);
+    expect(bavail * bsize).toBeGreaterThan(90 * MEGABYTE);
+    ballast.drop();
+    await until(async () => (await nodes.primary()) === next);
+    expect(nodes.unexpectedEnds).toEqual([]);
   });
 });

@@ -51,11 +51,20 @@ function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | Pr
   ];
 }
 
+const UNTRIED_CURE =
+  "make the room that it names on that machine; the host tries again by itself. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";
+
 function roomLines(id: string, alarms: readonly string[]): readonly FindingLine[] {
+  const untried = alarms
+    .filter((alarm) => alarm.includes(": it could not try schema entry "))
+    .map((alarm) => warning("pools", `${id} gets no planned takeover of ${alarm}`, UNTRIED_CURE));
   const [shortage, folder] = LITTLE_ROOM.exec(alarms.join("\n")) ?? [];
-  if (shortage === undefined) return [];
+  if (shortage === undefined) return untried;
   const mend = `make room on the disk of ${folder} on the machine of ${id}; the host then goes on by itself`;
-  return [warning("space", `${id} is the last to take over: ${shortage}`, mend, { follows: [[trouble.disk(id)]] })];
+  return [
+    ...untried,
+    warning("space", `${id} is the last to take over: ${shortage}`, mend, { follows: [[trouble.disk(id)]] }),
+  ];
 }
 
 const FULL_DISK = /HS_DATA_UNSUITABLE: (the disk of .+? is full)/;

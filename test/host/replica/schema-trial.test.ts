@@ -1,6 +1,7 @@
 /** What a host says of schema entries that it tries, runs, or cannot try. The schema process does as the test says. */
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { EntryRoom } from "../../../host/replica/entry-room.ts";
 import { SchemaFitness } from "../../../host/replica/schema-fitness.ts";
 import { SchemaWork } from "../../../host/replica/schema-work.ts";
 import type { Done, StartSchemaProcess } from "../../../host/store/schema-process.ts";
@@ -22,6 +23,7 @@ const DONE: Done = { type: "done", operations: [], isPartial: false };
 let folder: CopyFolder;
 let store: SqliteStore;
 let clock: HandClock;
+let room: EntryRoom;
 /** Processes that were asked and have not answered. */
 let asked: PromiseWithResolvers<Done>[];
 let sign: () => void;
@@ -43,6 +45,8 @@ beforeEach(() => {
   folder = new CopyFolder();
   store = openStore({ file: join(folder.path, "state.db"), pool: POOL, walCheckpointer: "caller" });
   clock = new HandClock();
+  const vault = { space: async () => ({ freeBytes: 1e9, freeInodes: 1e6 }) };
+  room = new EntryRoom({ vault, clock, onChange: () => undefined });
   asked = [];
 });
 afterEach(() => {
@@ -53,7 +57,7 @@ afterEach(() => {
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 test("a standby is ready only after the first trial of its schema entries, and repeats it because rows change", async () => {
-  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, clock, onTried: () => undefined });
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
   expect([fitness.judge(store), fitness.untried]).toEqual([null, expect.stringContaining("still tries")]);
   asked[0]?.reject(REFUSED);
   await settled();
@@ -68,7 +72,7 @@ test("a standby is ready only after the first trial of its schema entries, and r
 });
 
 test("a standby reports a trial for which the disk has no room, and stays a candidate", async () => {
-  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, clock, onTried: () => undefined });
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
   fitness.judge(store);
   asked[0]?.reject(FULL);
   await settled();
@@ -76,7 +80,7 @@ test("a standby reports a trial for which the disk has no room, and stays a cand
 });
 
 test("a schema entry counts as under way while its process gives signs of life", async () => {
-  const work = new SchemaWork({ id: POOL, schema: SCHEMA, store: () => store, start, clock });
+  const work = new SchemaWork({ id: POOL, schema: SCHEMA, store: () => store, start, room, clock });
   void work.next()?.begin?.();
   for (let index = 0; index < 100; index += 1) {
     await clock.pass(9000);

@@ -224,6 +224,19 @@ describe("the status page begins with", () => {
     });
   });
 
+  test("the standby that has no room to try a schema entry, with a line for the doctor", () => {
+    const world = followed().after(100);
+    world.heard(B, report(B, { fence: fence(A, 1), untried: "it could not try schema entry b: no room" }));
+    expect(first(world)?.lines).toMatchObject([{ mend: expect.stringMatching(/^make the room that it names/) }]);
+  });
+
+  test("another proxy whose machine could not take an address over", () => {
+    const status = statusOf(followed());
+    const address = { ip: "10.0.0.100/24", on: "eth0", pool: null, holder: RULES.self, problem: null, rival: null };
+    const [finding] = findings({ ...status, addresses: [{ ...address, unable: ["proxy-2"] }] });
+    expect(finding?.headline).toBe("proxy-2 could not take 10.0.0.100/24 over.");
+  });
+
   test("the standby whose disk is nearly full", () => {
     const shortage = "the disk of /srv/notes has less than 32 MiB left";
     const world = followed().after(100);

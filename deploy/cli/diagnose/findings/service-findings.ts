@@ -185,6 +185,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string }[] = [
     mend: "wait if the host has just started. Otherwise run hotspare config diff: its configuration lacks the pool",
   },
   {
+    unfit: /so the vault needs \d+ MiB/,
+    mend: "make that much room in the vault; the host then goes on by itself. Until then keep a host with the old application",
+  },
+  {
     unfit: /its text was changed after it ran|it ran as number/,
     mend: "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end",
   },
