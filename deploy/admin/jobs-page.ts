@@ -6,7 +6,7 @@ import { livePage, say } from "../../proxy/admin/page/live-page.ts";
 import { localTime } from "../../proxy/admin/page/local-time.ts";
 import { markOf, type Mark } from "../../proxy/admin/page/marks.ts";
 import { table } from "../../proxy/admin/page/table.ts";
-import { spanText, timeText } from "../../proxy/status/time-text.ts";
+import { spanText, timeText } from "../../shared/runtime/output/time-text.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { behindText, MOST_COUNTED } from "../../shared/wire/job-report.ts";
 import { countText, laterText } from "../cli/jobs/count-text.ts";

@@ -7,7 +7,7 @@ import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import { causeText } from "../status/cause-text.ts";
 import { drillText } from "../status/drill-text.ts";
-import { spanText } from "../status/time-text.ts";
+import { spanText } from "../../shared/runtime/output/time-text.ts";
 
 type Served = Extract<ChangeEvent, { readonly type: "served" }>;
 

@@ -4,7 +4,7 @@ import type { PoolId } from "../../shared/ids.ts";
 import { placeText } from "../../shared/vault/place-text.ts";
 import type { HostReport } from "../../shared/wire/reports.ts";
 import type { BackupStatus } from "./status-view.ts";
-import { spanText } from "./time-text.ts";
+import { spanText } from "../../shared/runtime/output/time-text.ts";
 
 /** A copy may take a while, and another host may have to begin it. */
 const PATIENCE_MS = 120_000;

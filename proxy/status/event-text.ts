@@ -5,7 +5,7 @@ import type { AddressEvent } from "../core/addresses/address-events.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import { causeText } from "./cause-text.ts";
 import { drillText } from "./drill-text.ts";
-import { spanText } from "./time-text.ts";
+import { spanText } from "../../shared/runtime/output/time-text.ts";
 
 export interface EventText {
   readonly tone: "ok" | "moving" | "warn" | "bad";

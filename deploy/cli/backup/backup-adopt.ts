@@ -20,7 +20,7 @@ import { initCluster } from "../init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluster.ts";
 import { NEW_CONFIG, withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 import { confirm, type YesOption } from "../terminal/confirm.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { transferFrom } from "../transfer/transfer-pool.ts";

@@ -5,7 +5,7 @@ import { reasonOf, HotspareError } from "../../../shared/errors.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import type { BackupPlace } from "../../../host/backup/open-place.ts";
 import { spanOf, type BackupSpan } from "./backup-span.ts";

@@ -17,7 +17,6 @@ import { backupText } from "../../../proxy/status/backup-status.ts";
 import { issuedTexts } from "../../../proxy/status/issued-certificates.ts";
 import { lostPools, lostPoolsText } from "../../../proxy/status/lost-pools.ts";
 import { safeText } from "../terminal/safe-text.ts";
-import { maintenanceText } from "../cluster/maintenance-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { clusterFindings } from "../../../proxy/status/findings/cluster-findings.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
@@ -49,10 +48,8 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
   const found = look.unconfigured.flatMap(({ pool, hasData }) => (hasData ? [pool] : []));
   const lost = lostPools([{ lostPools: [...(status.lostPools ?? []), ...found] }], status.pools);
   const issued = issuedTexts(status.proxies.flatMap((proxy) => proxy.issued));
-  const maintenance = status.maintenance === null ? [] : [yellow(maintenanceText(status.maintenance))];
   return [
     `${bold(`cluster ${status.cluster}`)}${source}`,
-    ...maintenance,
     ...(lost.length === 0 ? [] : [yellow(safeText(lostPoolsText(lost)))]),
     ...clusterFindings(status).flatMap(({ lines = [] }) => lines.map(({ text }) => yellow(safeText(text)))),
     ...tables,

@@ -8,7 +8,7 @@ import { exclusionReason, maintenanceAt } from "../../../shared/formats/revision
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { brokenProgram, failureText } from "../../../shared/wire/program-report.ts";
 import { releaseOf } from "../../../shared/wire/release-name.ts";
-import { spanText } from "../../../proxy/status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { catchUpStatus } from "../node/catch-up.ts";
 import type { PoolForecast } from "../takeover/forecast.ts";

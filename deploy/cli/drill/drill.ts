@@ -1,7 +1,7 @@
 /** `hotspare drill`: makes a failover on purpose if that is safe, and keeps the result. Proxies do the same by a schedule. */
 import type { DueDrill } from "../../../proxy/drills/drill-timer.ts";
 import { drillText } from "../../../proxy/status/drill-text.ts";
-import { spanText } from "../../../proxy/status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { sleep } from "../../../shared/clock.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import {

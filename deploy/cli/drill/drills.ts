@@ -6,7 +6,7 @@ import type { Drill } from "../../../shared/formats/drills/drill.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 import type { CommandContext, CommandOptions } from "../terminal/command.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
 

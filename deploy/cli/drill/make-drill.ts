@@ -5,7 +5,7 @@ import type { DrillEnd } from "../../../shared/formats/drills/drill.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { ANSWER_MS } from "../../../host/control/stand-still.ts";
 import { NONE_ELIGIBLE } from "../../../host/operations/handover.ts";
-import { spanText } from "../../../proxy/status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { findServing, poolEntryIn, type ClusterClient } from "../cluster/cluster-client.ts";
 import { catchUpStatus } from "../node/catch-up.ts";
 import { awaitProgram } from "../takeover/await-program.ts";

@@ -1,7 +1,7 @@
 /** One event of a cluster from any source, and its text for people. Pure. */
 import { createColors } from "picocolors";
 import { safeText } from "../terminal/safe-text.ts";
-import { formatClockTime, formatTime } from "../terminal/format-time.ts";
+import { formatClockTime, formatTime } from "../../../shared/runtime/output/time-text.ts";
 
 export interface ClusterEvent {
   /** By the wall clock of the source. */

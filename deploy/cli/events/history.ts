@@ -19,7 +19,7 @@ import { fenceHistory } from "../vault-reader/fence-history.ts";
 import { withVault, type OpenVault, type VaultChoice } from "../vault-reader/open-vault.ts";
 import { choosePoolIn } from "../vault-reader/pool-files.ts";
 import { takeoverHistory, type PastTakeover } from "../vault-reader/takeover-history.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { readCount } from "../terminal/option-values.ts";
 
 interface HistoryOptions extends CommandOptions, PoolOption, VaultChoice {

@@ -4,7 +4,7 @@ import type { DecisionChange } from "../../../shared/formats/revisions/decisions
 import type { PoolChange } from "../../../shared/formats/revisions/pool-decisions.ts";
 import type { Revision } from "../../../shared/formats/revisions/revision.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { ClusterEvent, ReadEvents } from "./cluster-event.ts";
 
 const PAGE = 64;

@@ -4,7 +4,7 @@ import { causeText } from "../../../proxy/status/cause-text.ts";
 import { plainTable, type Cell } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { detectionMs, type PastTakeover } from "../vault-reader/takeover-history.ts";
-import { formatClockTime, formatTime } from "../terminal/format-time.ts";
+import { formatClockTime, formatTime } from "../../../shared/runtime/output/time-text.ts";
 
 /** Time by the clock of `who`; milliseconds since the first sign, which do not change if a clock is set. */
 type Moment = readonly [time: Cell, ms: Cell, who: string, what: string];

@@ -10,7 +10,7 @@ import { lsn, type Lsn } from "../../../shared/position.ts";
 import { configuredCommand, withPool, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { restoreState, type Restored, type StateChoice } from "./restore-state.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { PastCommit } from "../vault-reader/find-past-commit.ts";
 import { nearbyCommits } from "../vault-reader/nearby-commits.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";

@@ -1,6 +1,6 @@
 /** Says why jobs of a pool wait: nothing can be written, their worker cannot start, or others occupy it. Pure. */
 import { isUnclaimed, type JobCounts } from "../../../host/app/jobs/job-counts.ts";
-import { spanText } from "../../../proxy/status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { mayBeBusy, CHECK_FIRST } from "../../../proxy/status/busy-workers.ts";
 import { knownVaultText } from "../../../proxy/status/known-vault.ts";
 import type { PoolId } from "../../../shared/ids.ts";

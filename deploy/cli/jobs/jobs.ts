@@ -10,8 +10,7 @@ import {
   type JsonOption,
   type PoolOption,
 } from "../terminal/command.ts";
-import { spanText } from "../../../proxy/status/time-text.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime, spanText } from "../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { countText, jobsText, laterText } from "./count-text.ts";

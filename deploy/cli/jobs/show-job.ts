@@ -3,7 +3,7 @@ import type { Query } from "../../../host/app/app-worker.ts";
 import { JOB_TIME, WALL_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { reading, send } from "./ask-jobs.ts";
 

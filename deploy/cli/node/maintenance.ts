@@ -2,13 +2,14 @@
 import { InvalidArgumentError, type Command } from "commander";
 import { parseDuration } from "../../../shared/config/settings/duration.ts";
 import { maintenanceAt, type Decisions } from "../../../shared/formats/revisions/decisions.ts";
-import { maintenanceText } from "../cluster/maintenance-text.ts";
+import { maintenanceText } from "../../../proxy/status/findings/cluster-findings.ts";
 import { operationCommand, type CommandOperation, type Order } from "../cluster/operation.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { decide } from "../cluster/decide.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 import type { CommandContext, CommandOptions } from "../terminal/command.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
+import { safeText } from "../terminal/safe-text.ts";
 
 /** Default duration, so that a forgotten maintenance does not leave the cluster without failover. */
 const STANDARD_MS = 60 * 60_000;
@@ -68,7 +69,7 @@ async function show(client: ClusterClient, { json }: CommandOptions, context: Co
 function stateOf(decisions: Decisions, { clock }: CommandContext) {
   const maintenance = maintenanceAt(decisions, clock.wallMs());
   return {
-    output: maintenance === null ? "no maintenance" : maintenanceText(maintenance),
+    output: maintenance === null ? "no maintenance" : safeText(maintenanceText(maintenance)),
     result: { maintenance, revision: decisions.revision },
   };
 }

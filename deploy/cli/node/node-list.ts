@@ -4,7 +4,7 @@ import { type CommandContext, type ConfigOption, type JsonOption } from "../term
 import { nodeStates } from "./node-state.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 

@@ -5,7 +5,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import type { ClusterClient, ClusterSnapshot } from "../cluster/cluster-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { nodeStates, type NodeState } from "./node-state.ts";
 
 /** Time between two checks of a node. */

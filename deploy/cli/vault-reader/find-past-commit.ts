@@ -10,7 +10,7 @@ import { lsn, slot, type Lsn } from "../../../shared/position.ts";
 import { recordName } from "../../../shared/vault/layout.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { JournalReader } from "../../../host/vault/journal-reader.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { fenceHistory, type HistoricFence } from "./fence-history.ts";
 import { listPoolFiles, type PoolFileList } from "./pool-files.ts";
 import { termAfter, wrongClocks, type PastTerm } from "./past-terms.ts";

@@ -4,7 +4,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { readLargeCommits } from "../../../shared/formats/receipt/large-commit-file.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { largeCommitText, type LargeCommit } from "../../../shared/wire/large-commit.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { withVault, type VaultChoice } from "./open-vault.ts";
 

@@ -3,7 +3,7 @@
  * fences say when a term began by the clock of its host. That clock may have been wrong by years, so the order of the terms
  * counts first. Pure.
  */
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 
 export interface PastTerm {
   readonly epoch: number;

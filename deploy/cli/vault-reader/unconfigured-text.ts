@@ -2,7 +2,7 @@
 import type { UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";
 import { isFolder } from "../../../shared/vault/vault-place.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 
 export function unconfiguredText({ pool, records, stateBytes, writtenMs }: UnconfiguredPool): string {
   const size = stateBytes === null ? "" : ` and a state of ${formatBytes(stateBytes)}`;

@@ -15,7 +15,7 @@ import { Spinner } from "../terminal/spinner.ts";
 import { listPool, type ListedCheckpoint, type PoolListing } from "../vault-reader/list-pool.ts";
 import { withVault, type OpenVault, type VaultChoice } from "../vault-reader/open-vault.ts";
 import { choosePools } from "../vault-reader/pool-files.ts";
-import { formatTime } from "../terminal/format-time.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 
 interface ListOptions extends CommandOptions, PoolOption, VaultChoice {}
 

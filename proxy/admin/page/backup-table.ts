@@ -1,6 +1,6 @@
 /** How old each backup is: so much would be lost with the vault. */
 import type { ProxyStatus } from "../../status/proxy-status.ts";
-import { spanText } from "../../status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { html, type Html } from "./html.ts";
 import { markOf } from "./marks.ts";
 import { table } from "./table.ts";

@@ -5,7 +5,7 @@ import { html, type Html } from "./html.ts";
 import { localTime } from "./local-time.ts";
 import type { Mark } from "./marks.ts";
 import { TAKEOVERS } from "./takeover-page.ts";
-import { spanText } from "../../status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 
 const WIDTH = 600;
 const HEIGHT = 40;

@@ -1,5 +1,5 @@
 /** Times in UTC, which the script of the page replaces with those of the viewer. */
-import { timeText } from "../../status/time-text.ts";
+import { timeText } from "../../../shared/runtime/output/time-text.ts";
 import { html, type Html } from "./html.ts";
 
 /** @param text for a browser without the script. */

@@ -21,7 +21,7 @@ import { causeText } from "../../status/cause-text.ts";
 import { dayGraphs } from "./day-graphs.ts";
 import { issuedTexts } from "../../status/issued-certificates.ts";
 import { nodeRemarks } from "../../status/node-remarks.ts";
-import { spanText } from "../../status/time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { TAKEOVERS } from "./takeover-page.ts";
 import { isKnownLag, type Sample } from "../../status/day-history.ts";
 import { picture } from "./picture.ts";

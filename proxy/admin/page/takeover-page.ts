@@ -5,7 +5,7 @@ import { causeText } from "../../status/cause-text.ts";
 import { html, type Html } from "./html.ts";
 import { localTime } from "./local-time.ts";
 import { markOf, shapes } from "./marks.ts";
-import { spanText, timeText } from "../../status/time-text.ts";
+import { spanText, timeText } from "../../../shared/runtime/output/time-text.ts";
 
 export const TAKEOVERS = "/hotspare/takeover/";
 const WIDTH = 600;

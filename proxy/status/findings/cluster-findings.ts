@@ -2,14 +2,16 @@
 import { backupText, LATE_BACKUP_CURE } from "../backup-status.ts";
 import { copyText, RESTING, RESUME } from "../copy-text.ts";
 import { namesOf, sentence, step, warn, withEvents, type Finding } from "./finding.ts";
-import { passingError, setClockOf, warning } from "./finding-line.ts";
+import { passingError, setClockOf, trouble, warning } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
+import type { MaintenanceStatus } from "../status-view.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 
-type Whole = Pick<JudgedView, "backups" | "clockDispute" | "untold" | "self" | "copyOf">;
+type Whole = Pick<JudgedView, "backups" | "clockDispute" | "untold" | "self" | "copyOf" | "maintenance">;
 
 /** Returns the worst first. */
 export const clusterFindings = (view: Whole): readonly Finding[] =>
-  [lateBackups, clockDispute, untold, resting].flatMap((check) => check(view) ?? []);
+  [lateBackups, clockDispute, untold, resting, maintenance].flatMap((check) => check(view) ?? []);
 
 function lateBackups({ backups = [] }: Whole): Finding | null {
   const late = backups.filter(({ isLate }) => isLate);
@@ -50,4 +52,22 @@ function resting({ copyOf = null }: Whole): Finding | null {
     ...warn(`This cluster is a copy of ${copyOf}.`, `Its ${RESTING}.`, resume),
     lines: [warning("configuration", text, `run ${RESUME} when they may begin`)],
   };
+}
+
+function maintenance({ maintenance: present = null }: Whole): Finding | null {
+  if (present === null) return null;
+  const { by, reason, untilMs } = present;
+  const end = untilMs === null ? "" : ` until ${new Date(untilMs).toISOString().slice(11, 16)} UTC`;
+  const effect = "no host takes over by itself";
+  const off = step("End it when the work is done.", "", "hotspare maintenance off");
+  const mend = `run ${off.command}: until then ${effect}`;
+  return {
+    ...withEvents(warn(`Maintenance${end}: ${effect}.`, `${by}: ${reason}`, off)),
+    lines: [warning("operations", maintenanceText(present), mend, { states: [trouble.maintenance] })],
+  };
+}
+
+export function maintenanceText({ by, atMs, reason, untilMs }: MaintenanceStatus): string {
+  const end = untilMs === null ? "" : `, until ${formatTime(untilMs)}`;
+  return `maintenance by ${by} since ${formatTime(atMs)}${end}: ${reason}`;
 }

@@ -3,9 +3,9 @@
  * events and `hotspare doctor` show this list, and its first finding is the sentence at the top of the page. Pure.
  */
 import type { ProxyStatus } from "../proxy-status.ts";
-import { spanText } from "../time-text.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { certificateFindings } from "./certificate-findings.ts";
-import { step, warn, withEvents, type Finding } from "./finding.ts";
+import { withEvents, type Finding } from "./finding.ts";
 import { jobFindings } from "./job-findings.ts";
 import { lostFindings, memberFindings, withoutVault } from "./vault-findings.ts";
 import { nodeFindings } from "./node-findings.ts";
@@ -57,7 +57,6 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...others,
     ...withoutVault(view).map(withEvents),
     ...clusterFindings(view),
-    ...maintenance(view).map(withEvents),
   ];
 }
 
@@ -105,12 +104,4 @@ function whenText(pools: readonly PoolStatus[]): string {
   return next.some(({ lagMs }) => lagMs > CAUGHT_UP_MS)
     ? "after catching up with the journal"
     : "within about a second";
-}
-
-function maintenance({ maintenance: present = null }: JudgedView): readonly Finding[] {
-  if (present === null) return [];
-  const { by, reason, untilMs } = present;
-  const end = untilMs === null ? "" : ` until ${new Date(untilMs).toISOString().slice(11, 16)} UTC`;
-  const off = step("End it when the work is done.", "", "hotspare maintenance off");
-  return [warn(`Maintenance${end}: no host takes over by itself.`, `${by}: ${reason}`, off)];
 }

@@ -736,7 +736,7 @@ const rows: readonly Row[] = [
     "maintenance that was forgotten",
     facts({ decisions: { ...NO_DECISIONS, maintenance: { ...decided, untilMs: null } } }),
     "warning",
-    /maintenance since/,
+    /maintenance by ann since .*: /,
   ],
   [
     "a host that was forgotten",

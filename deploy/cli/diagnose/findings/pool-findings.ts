@@ -4,7 +4,7 @@ import { maintenanceAt } from "../../../../shared/formats/revisions/decisions.ts
 import { slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
 import { failureText, programRemarks, slowStart } from "../../../../shared/wire/program-report.ts";
 import type { PoolReport } from "../../../../shared/wire/reports.ts";
-import { formatTime } from "../../terminal/format-time.ts";
+import { formatTime } from "../../../../shared/runtime/output/time-text.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
   lastingError,
@@ -14,6 +14,7 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { PROGRAM_STARTS } from "../../../../proxy/status/findings/pool-findings.ts";
+import { viewLines } from "./view-lines.ts";
 
 const SUBJECT = "pools";
 const STALLED_MS = 1000;
@@ -114,7 +115,8 @@ function poolStalled(host: string, entry: PoolReport, advice: string): readonly 
   return [warning(SUBJECT, `pool ${entry.pool} on ${host}: ${hang}`, advice, { states })];
 }
 
-function leftAlone({ decisions, wallMs, config, status }: DoctorFacts): readonly FindingLine[] {
+function leftAlone(facts: DoctorFacts): readonly FindingLine[] {
+  const { decisions, wallMs, config, status } = facts;
   const maintenance = maintenanceAt(decisions, wallMs);
   const isInTheWay = status.pools.some(({ state }) => state === "waiting");
   const known = new Set([...config.hosts, ...config.proxies].map(({ id }) => id as string));
@@ -124,6 +126,5 @@ function leftAlone({ decisions, wallMs, config, status }: DoctorFacts): readonly
       warning("operations", `${node} is offline since ${formatTime(atMs)}, by ${by}`, "bring it back, or remove it"),
     );
   if (maintenance === null || !(isInTheWay || wallMs - maintenance.atMs > LONG_MS)) return found;
-  const text = `maintenance since ${formatTime(maintenance.atMs)}: no host takes over by itself`;
-  return [warning("operations", text, "run hotspare maintenance off", { states: [trouble.maintenance] }), ...found];
+  return [...viewLines(facts, "operations"), ...found];
 }

@@ -6,14 +6,23 @@ import { findingsOf } from "../../../../proxy/status/findings/findings.ts";
 import { UNDER_SYSTEMD, type JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 import { OF_HOST } from "../../../../proxy/status/reported-fields.ts";
 import type { HostStatus, PoolStatus } from "../../../../proxy/status/status-view.ts";
-import { poolDecisions } from "../../../../shared/formats/revisions/decisions.ts";
+import { maintenanceAt, poolDecisions } from "../../../../shared/formats/revisions/decisions.ts";
 import { exportEntry } from "../../../../shared/formats/revisions/pool-decisions.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import type { CertificateConcern } from "../../../../shared/wire/message-fields.ts";
 import { reportedPools, type DoctorFacts } from "./facts.ts";
 
 /** Checks of the doctor put the lines with these subjects among their own. */
-const PLACED = ["configuration", "certificates", "versions", "addresses", "clocks", "members", "pools"] as const;
+const PLACED = [
+  "configuration",
+  "certificates",
+  "versions",
+  "addresses",
+  "clocks",
+  "members",
+  "pools",
+  "operations",
+] as const;
 
 export const viewLines = (facts: DoctorFacts, subject: (typeof PLACED)[number]): readonly FindingLine[] =>
   allLines(facts).filter((line) => line.subject === subject);
@@ -38,6 +47,7 @@ export function doctorView(facts: DoctorFacts): JudgedView {
   return {
     ...status,
     members,
+    maintenance: maintenanceAt(facts.decisions, facts.wallMs),
     pools: poolsOf(facts),
     hosts: hostsOf(facts).map(withOthers),
     proxies: proxies.map(withOthers),

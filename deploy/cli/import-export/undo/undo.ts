@@ -17,7 +17,7 @@ import {
   type JsonOption,
 } from "../../terminal/command.ts";
 import { confirm, type YesOption } from "../../terminal/confirm.ts";
-import { formatTime } from "../../terminal/format-time.ts";
+import { formatTime } from "../../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../../terminal/plain-table.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
