@@ -4,7 +4,7 @@ import type { Cancel, Clock } from "../../clock.ts";
 import { deadline } from "../../deadline.ts";
 import { reasonOf } from "../../errors.ts";
 import type { NodeId } from "../../ids.ts";
-import type { Address } from "../../net/address.ts";
+import { formatAddress, type Address } from "../../net/address.ts";
 import { onceOpen, type Sockets } from "../../net/sockets.ts";
 import type { Random } from "../../random.ts";
 import type { KeyRing } from "../../signature/key-ring.ts";
@@ -130,12 +130,13 @@ export class MemberLink implements MemberAccess {
   }
 
   #connect(socket: Socket, keys: KeyRing): Promise<void> {
-    const { clock, random, cluster, member } = this.#options;
+    const { clock, random, cluster, member, address } = this.#options;
     this.#socket = socket;
     let problem: string | null = null;
     return new Promise((resolve) => {
       const greeting = greet({ cluster, to: member }, keys, random);
-      const cancelLate = deadline(clock, OPEN_MS, () => socket.destroy(new Error(`no welcome within ${OPEN_MS} ms`)));
+      const lack = (): string => (socket.connecting ? `no connection to ${formatAddress(address)}` : "no welcome");
+      const cancelLate = deadline(clock, OPEN_MS, () => socket.destroy(new Error(`${lack()} within ${OPEN_MS} ms`)));
       const channel: Channel = new Channel({
         socket,
         onWrong: (reason) => void (problem = reason),

@@ -192,11 +192,13 @@ function startOf({ id, problem }: MemberState): string {
   if (distrust === "tls")
     return `check that tls.control on the machine of ${id} is the same as on the others, and restart ${command}`;
   if (distrust !== null) return `renew the certificate that ${id} or this machine shows (${problem}), ${OR_ADD_CA}`;
+  if (NO_WAY.test(problem ?? ""))
+    return `check that the machine of ${id} runs, and that no firewall blocks the port of its member. If it has restarted, start ${command}`;
   return LATE.test(problem ?? "") ? `continue or restart ${command}` : `start ${command}`;
 }
 
 /** Neither the other machine nor its process has said anything. */
-const NO_WAY = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|ETIMEDOUT/;
+const NO_WAY = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|ETIMEDOUT|^no connection to /;
 
 /** The system still accepts connections for a process that was stopped. */
 const LATE = /^no (?:welcome|answer) within /;

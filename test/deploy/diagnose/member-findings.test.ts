@@ -131,6 +131,7 @@ describe("the doctor, about the members of the vault", () => {
       /^copy the secret from another machine to that of host-b/,
     ],
     ["certificate has expired", /^renew the certificate that host-b or this machine shows \(certificate has expired\)/],
+    ["no connection to 10.0.0.2:7300 within 3000 ms", /^check that the machine of host-b runs, and that no firewall/],
     ["no welcome within 3000 ms", /^continue or restart hotspare member --id host-b/],
   ])("does not say to start a member that runs: %s", (problem, mend) => {
     const silent = member("host-b", "silent", { problem });
