@@ -37,6 +37,17 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
   });
 }
 
+/** A route that one copy lacks sends its clients to another pool. The doctor compares the keys itself. */
+export function differentConfigurations({ hosts, proxies }: JudgedView): readonly Finding[] {
+  const running = [...hosts, ...proxies].filter(({ health = "up", configHash }) => health === "up" && configHash);
+  const groups = [...Map.groupBy(running, ({ configHash }) => configHash).values()];
+  if (groups.length < 2) return [];
+  const [usual = [], ...others] = groups.toSorted((one, other) => other.length - one.length);
+  const detail = `The configuration of ${namesOf(others.flat())} is not that of ${namesOf(usual)}.`;
+  const compare = step("See what differs, and which copy to change.", "", "hotspare doctor");
+  return [warn("The nodes run with different configurations.", detail, compare)];
+}
+
 /** For alarms and threads that hang, the doctor reads the report of the host itself. */
 function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | ProxyNodeStatus): readonly FindingLine[] {
   const invalid = `the configuration file of ${id} is not valid: ${configProblem}`;

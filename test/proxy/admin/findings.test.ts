@@ -237,6 +237,12 @@ describe("the status page begins with", () => {
     expect(finding?.headline).toBe("proxy-2 could not take 10.0.0.100/24 over.");
   });
 
+  test("the node that runs with another configuration than the others", () => {
+    const status = statusOf(followed());
+    const hosts = status.hosts.map((host) => (host.id === B ? { ...host, configHash: "other" } : host));
+    expect(findings({ ...status, hosts })[0]?.detail).toMatch(/^The configuration of host-b is not that of host-a/);
+  });
+
   test("the standby whose disk is nearly full", () => {
     const shortage = "the disk of /srv/notes has less than 32 MiB left";
     const world = followed().after(100);
