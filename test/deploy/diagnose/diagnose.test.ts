@@ -947,3 +947,12 @@ test("the doctor names the folder of a server that a standby could not use, alth
     { level: "error", text: expect.stringContaining("host-b cannot use the data folder of pool main") },
   ]);
 });
+
+test("the doctor does not blame the disk of a host whose main thread stands still", () => {
+  const { vault } = vaultIs({
+    hints: [seen.hints[0]!, { host: "host-b", moves: false, isPresent: true, lateMs: null }],
+  });
+  const hung = { ...withStandby({ report: report({ mainTickAgeMs: 4000 }) }), vault };
+  expect(found(hung).map(({ text }) => text)).not.toContainEqual(expect.stringContaining("no write has appeared"));
+  expect(found(hung).map(({ text }) => text)).toContainEqual(expect.stringContaining("has not ticked"));
+});

@@ -17,7 +17,7 @@ import { PROGRAM_STARTS } from "../../../../proxy/status/findings/pool-findings.
 import { viewLines } from "./view-lines.ts";
 
 const SUBJECT = "pools";
-const STALLED_MS = 1000;
+export const STALLED_MS = 1000;
 const LONG_MS = 24 * 3_600_000;
 
 export function poolFindings(facts: DoctorFacts): readonly FindingLine[] {
@@ -76,7 +76,9 @@ function programs(facts: DoctorFacts): readonly FindingLine[] {
 
 /** The findings of the view name jobs that wait. */
 function jobs(facts: DoctorFacts): readonly FindingLine[] {
-  return reportedPools(facts).flatMap(({ pool, jobs: report }) => {
+  // A host that hangs still reports the jobs of its last term.
+  const hosts = facts.hosts.filter(({ report }) => (report?.mainTickAgeMs ?? 0) <= STALLED_MS);
+  return reportedPools({ hosts }).flatMap(({ pool, jobs: report }) => {
     if (report === undefined) return [];
     const { failed, paused } = report;
     const failures = failed === 0 ? [] : [`${sumText(failed)} ${failed === 1 ? "job has" : "jobs have"} failed`];
@@ -100,7 +102,7 @@ function stalled(facts: DoctorFacts): readonly FindingLine[] {
     const ageMs = report.mainTickAgeMs;
     // If the main thread hangs, its report on the other threads is as old as its last tick.
     const isStarting = report.pools.length === 0 || (report.opening ?? []).length > 0;
-    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application`;
+    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application. The log of ${host.id} names the route and line of a loop that lasts`;
     if (ageMs <= STALLED_MS) return report.pools.flatMap((entry) => poolStalled(host.id, entry, advice));
     const states = report.pools.map(({ pool }) => trouble.hung(host.id, pool));
     const text = `the main thread of ${host.id} has not ticked for ${Math.round(ageMs)} ms`;

@@ -11,6 +11,7 @@ import {
   lastingError,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
+import { STALLED_MS } from "./pool-findings.ts";
 import { vaultCure } from "./vault-findings.ts";
 
 const SUBJECT = "hosts and vault";
@@ -80,9 +81,9 @@ function ownReport({ host, report }: Responding, { config }: DoctorFacts): reado
     : [ok(SUBJECT, text)];
 }
 
-/** A host that cannot write at all has its own finding. */
+/** A host that cannot write at all has its own finding, and so has one whose main thread stands still. */
 function visibleFromHere({ host, report }: Responding, { vault }: DoctorFacts): readonly FindingLine[] {
-  if (!vault.seen || !report.probe.ok) return [];
+  if (!vault.seen || !report.probe.ok || report.mainTickAgeMs > STALLED_MS) return [];
   return hintFindings(
     host.id,
     vault.hints.find((hint) => hint.host === host.id),
