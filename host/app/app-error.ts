@@ -31,12 +31,24 @@ export function sendErrorResponse(
   // A client that left in the middle of its body is no fault of the application.
   const hasLeft = request.raw.errored !== null && request.raw.errored === error;
   const isOfApplication = !isHotspareError(error) || MISTAKES.has(error.code);
-  if (problem.status >= 500 && isOfApplication && !hasLeft && !isLogged) {
+  const err = resultTooLarge(error) ?? (problem.status >= 500 && isOfApplication ? error : NONE);
+  if (err !== NONE && !hasLeft && !isLogged) {
     const { method, url: path, headers } = request;
     const place = nearestPlace(error);
-    request.log.error({ err: error, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
+    request.log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
   }
   sendProblem(reply, problem);
+}
+
+/** An application may throw anything, also `null`. */
+const NONE = Symbol("no error to log");
+
+/** The client gets 413, although its request may be tiny. */
+function resultTooLarge(error: unknown): Error | null {
+  if (!isHotspareError(error) || error.code !== "HS_WRITE_TOO_LARGE" || error.details["of"] !== "result") return null;
+  const { found, accepted } = error.details;
+  const sizes = `${String(found)} bytes, and the limit is ${String(accepted)}`;
+  return new Error(`the function of pool.write returned ${sizes}. Return less, and get the rest with pool.read`);
 }
 
 /** Answers in place of an application that wrote to the socket itself. An answer that has begun must not look complete. */

@@ -111,6 +111,8 @@ export class AppPool implements Pool {
     const name = typeof nameOrRun === "string" ? nameOrRun : null;
     const given = typeof nameOrRun === "function" ? nameOrRun : namedRun;
     if (typeof given !== "function") throw misuse(needsFunction("write"));
+    // With the two swapped, the name would be a key, and each later request would get the result of the first.
+    if (typeof nameOrRun === "object" && nameOrRun !== null) throw misuse(REQUEST_FIRST);
     const run = this.#checked(given, { isWrite: true, request: this.#lineOf(from) });
     this.#checkOpen();
     const origin = NO_REQUEST;
@@ -286,6 +288,8 @@ const resultOf = <T>({ value, lsn, replayed }: Written): WriteResult<T> => ({
 
 const needsFunction = (call: string): string =>
   `it needs a function after its first argument, as in pool.${call}(request, (db) => …)`;
+
+const REQUEST_FIRST = 'the request comes first and a name is a text, as in pool.write(request, "name", (db) => …)';
 
 const REGISTERS =
   "an application must not use the pool while it registers. Let an entry of its schema write the rows with which it begins";

@@ -212,7 +212,7 @@ export class RequestScope {
       return "the answer was already sent. A later write takes null in place of the request";
     if (!this.#names.has(name)) return null;
     return name === null
-      ? "a second write in one request needs a name"
+      ? 'a second write in one request needs a name, as in pool.write(request, "name", (db) => …)'
       : `this request has a write named ${name} already`;
   }
 }

@@ -311,7 +311,8 @@ const UNDO = "rollback to hs_write";
 function serialise(value: unknown, boundBytes: number): string {
   const text = jsonOf(value) ?? "null";
   const bytes = Buffer.byteLength(text, "utf8");
-  if (bytes > boundBytes) throw tooLarge(bytes, boundBytes);
+  if (bytes > boundBytes)
+    throw new HotspareError("HS_WRITE_TOO_LARGE", { found: bytes, accepted: boundBytes, of: "result" });
   return text;
 }
 

@@ -45,6 +45,8 @@ export default (async (app, { pool }) => {
   app.post("/then", (request, reply) => {
     void pool.write(request, bad).then((written) => reply.send(written));
   });
+  app.post("/swapped", (request) => pool.write("add", request as never, add("swapped")));
+  app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {
     void pool.write("order-1", bad);
     return "ok";

@@ -69,6 +69,15 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
+it.each([
+  ["whose request and name are swapped", "/swapped", "500", "the request comes first"],
+  ["that returns too much", "/long-result", "413", "Return less"],
+])("a write %s fails, and the log says what to change", async (_, path, status, advice) => {
+  expect(await post(path)).toBe(status);
+  await until(() => logged.some((line) => line.path === path && line.err?.message.includes(advice)));
+  expect(await names()).not.toContain("swapped");
+});
+
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(
   "a failed write without `await` makes its request fail: %s",
   async (path) => {
