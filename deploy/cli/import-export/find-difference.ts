@@ -1,5 +1,6 @@
 /** Finds the first value that differs between the file and the state, because a column's type converted it. */
 import type { SQLOutputValue } from "node:sqlite";
+import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import type { MatchedTable } from "./match-tables.ts";
 
 type Row = readonly SQLOutputValue[];
@@ -21,11 +22,22 @@ export function findDifference(table: MatchedTable, found: Iterable<Row>, made: 
 
 /** Names a row by its key, as far as that is readable. */
 export const rowName = ({ columns, key }: Pick<MatchedTable, "columns" | "key">, row: Row): string =>
-  key.map((name) => `${name} = ${shown(row[columns.indexOf(name)])}`).join(", ");
+  key.map((name) => `${name} = ${shown(row[columns.indexOf(name)]) || "NULL"}`).join(", ");
+
+/** Returns how to go on if the key of a row is NULL, as SQLite leaves it for the type SERIAL; empty: it is not. */
+export function nullKeyAdvice(
+  { name, columns, key }: Pick<MatchedTable, "name" | "columns" | "key">,
+  row: Row,
+): string {
+  const column = key.find((one) => row[columns.indexOf(one)] === null);
+  if (column === undefined) return "";
+  const [table, id] = [name, column].map(quoteName);
+  return `. Give each row a key first, as with \`update ${table} set ${id} = rowid where ${id} is null\` in a copy of the file, or leave the table out with --without`;
+}
 
 function tellDifference(table: MatchedTable, row: Row, other: Row, at: number): string {
   const name = `table ${table.name}, row ${rowName(table, row)}, column ${table.columns[at]}`;
-  return `${name}: ${typeName(row[at])} ${shown(row[at])} would become ${typeName(other[at])} ${shown(other[at])}`;
+  return `${name}: ${typeName(row[at])} ${shown(row[at])} would become ${typeName(other[at])} ${shown(other[at])}${nullKeyAdvice(table, row)}`;
 }
 
 function isSame(one: SQLOutputValue | undefined, other: SQLOutputValue | undefined): boolean {

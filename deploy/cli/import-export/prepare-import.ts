@@ -27,7 +27,7 @@ import { digestRows } from "../../../host/store/state-hash.ts";
 import { copyCounters } from "./copy-counters.ts";
 import { countDerived } from "./count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
-import { findDifference, rowName } from "./find-difference.ts";
+import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
 import { matchTables, type MatchedTable } from "./match-tables.ts";
 import type { SourceFile } from "./source-file.ts";
 import { withoutDerived } from "../../../host/store/changes/without-derived.ts";
@@ -171,7 +171,10 @@ class Rehearsal {
     try {
       this.#state.prepareInternal(insert).run(...row);
     } catch (error) {
-      throw source.refusal(`table ${table.name}, row ${rowName(table, row)}: ${reasonOf(error)}`, error);
+      throw source.refusal(
+        `table ${table.name}, row ${rowName(table, row)}: ${reasonOf(error)}${nullKeyAdvice(table, row)}`,
+        error,
+      );
     }
   }
 

@@ -246,7 +246,7 @@ function withStrictKey(sql: string, key: readonly string[]): string {
 const withoutCollation = (part: string): string => part.replaceAll(/\s+collate\s+["`[]?\w+["`\]]?/gi, "");
 
 function strictColumn(part: string): string {
-  const binary = withoutCollation(part);
+  const binary = withoutCollation(part).replace(/(?<=\S\s+)(?:big|small)?serial(?=\s+primary\s+key\b)/i, "integer");
   if (/\bnot\s+null\b/i.test(binary) || /\binteger\s+primary\s+key\b/i.test(binary)) return binary;
   const [, name = "", rest = ""] =
     /^(\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|\w+)(?:\s+\w+(?:\s*\([\d\s,]*\))?)??)((?:\s+(?:primary|unique|check|default|references|collate|constraint)\b[\s\S]*|\s*(?:\)[\s\S]*)?))$/i.exec(

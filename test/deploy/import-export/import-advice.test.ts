@@ -47,3 +47,13 @@ it("import sends people to systemd on an installed machine", () => {
   expect(nextStep(INSTALLED, "host-a")).toContain("systemctl start hotspare-host@host-a");
   expect(nextStep("/shop/hotspare.yaml", "host-a")).toContain("hotspare up --folder /shop ");
 });
+
+it("import suggests an integer for a key of the type SERIAL, and says how its rows get one", async () => {
+  const rows = "create table log (id SERIAL PRIMARY KEY, text); insert into log (text) values ('a')";
+  makeFile(pool.path("serial.db"), rows);
+  expect((await importFile("serial.db", "--schema")).out).toContain("id integer PRIMARY KEY");
+  const cure = 'update "log" set "id" = rowid where "id" is null';
+  expect(await importFile("serial.db")).toMatchObject({ code: 65, err: expect.stringContaining(cure) });
+  makeFile(pool.path("numbered.db"), `${rows}; ${cure}`);
+  expect((await importFile("numbered.db")).code).toBe(0);
+});
