@@ -74,7 +74,7 @@ export class SchemaWork {
     const ids = idsIn(operations)
       .join(", ")
       .slice(0, MAX_TEXT / 2);
-    this.#begin(`runs schema entry ${ids}`);
+    this.#begin(ids === "" ? "removes the parts of an unfinished schema entry" : `runs schema entry ${ids}`);
     return { operations, begin: () => this.#run(ids) };
   }
 
@@ -113,14 +113,14 @@ export class SchemaWork {
     const store = this.#options.store();
     const takeBack = store.lend(() => this.end());
     try {
-      const { operations, isPartial, rowBytes = 0 } = await this.#ask({ type: "run", entries: this.#options.schema });
+      const { operations, rowBytes = 0 } = await this.#ask({ type: "run", entries: this.#options.schema });
       if (ids !== null)
         await this.#options.room.require(ids, rowBytes).catch((error: unknown) => (this.end(), Promise.reject(error)));
       return {
         operations,
         commitThere: async (head) => {
-          await this.#ask({ type: "commit", head });
-          this.#isPartial = isPartial;
+          // The store knows only after the commit that the entry goes on.
+          this.#isPartial = (await this.#ask({ type: "commit", head })).isPartial;
         },
         commit: (head) => {
           takeBack();

@@ -90,3 +90,15 @@ test("a schema entry counts as under way while its process gives signs of life",
   await clock.pass(10_000);
   expect(work.current).toMatchObject({ goesOn: false });
 });
+
+test("a schema entry of several records keeps its name and its start", async () => {
+  const work = new SchemaWork({ id: POOL, schema: SCHEMA, store: () => store, start, room, clock });
+  const begun = work.next()?.begin?.();
+  asked[0]?.resolve(DONE);
+  const batch = await begun;
+  const before = work.current;
+  const committed = batch?.commitThere?.(undefined as never);
+  asked[1]?.resolve({ ...DONE, isPartial: true });
+  await committed;
+  expect([work.next()?.operations, work.current]).toEqual([[], before]);
+});
