@@ -27,7 +27,7 @@ import {
   type ProgramRequest,
 } from "./program-exchange.ts";
 import type { ProgramRunner } from "./program-runner.ts";
-import type { RunningProgram } from "./running-program.ts";
+import { connectionError, type RunningProgram } from "./running-program.ts";
 import { programStarts } from "./tables/program-starts.ts";
 import { replacedBlocks } from "./tables/replaced-blocks.ts";
 import { programParts } from "./tables/program-parts.ts";
@@ -283,20 +283,11 @@ class ProgramAnswers {
       isOver = true;
     }
     upstream.destroy();
-    if (client instanceof Socket && (isOver || !(await listens(program.port)))) client.resetAndDestroy();
+    if (client instanceof Socket && (isOver || (await connectionError(program.port)) !== null))
+      client.resetAndDestroy();
     else client.end(() => client.destroy());
   }
 }
-
-/** Whether a process listens there. One that was killed no longer does when its connections end. */
-const listens = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const socket = connect(port, "127.0.0.1", () => {
-      socket.destroy();
-      resolve(true);
-    });
-    socket.on("error", () => resolve(false));
-  });
 
 /** `body`: the whole one, if it was short. */
 interface BegunAnswer {

@@ -28,7 +28,7 @@ import { MisplacedData } from "./process/misplaced-data.ts";
 import { usesDeleted } from "./process/program-problem.ts";
 import { endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
 import { ProgramProcess } from "./process/program-process.ts";
-import { awaited, type RunningProgram } from "./running-program.ts";
+import { awaited, endsSoon, type RunningProgram } from "./running-program.ts";
 import { publishProgram } from "./publish-program.ts";
 import { publishReplaced } from "./publish-replaced.ts";
 import { reportFolder } from "./report-folder.ts";
@@ -70,8 +70,6 @@ const FINISH_MS = 5000;
 const FOLLOW_MS = 200;
 /** A standby tries again so often whether its disk has room by now. */
 const FULL_MS = 2000;
-/** After a broken connection, the program's shell has so long to notice that the program has ended. */
-const END_MS = 500;
 
 export class ProgramRunner implements PrimaryTask {
   readonly folder: string;
@@ -315,8 +313,7 @@ export class ProgramRunner implements PrimaryTask {
       // The host may have lost the pool meanwhile, and would count as one that runs the program.
       signal.throwIfAborted();
       const { ended } = program;
-      const ends = (): Promise<boolean> =>
-        Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)]);
+      const ends = (): Promise<boolean> => endsSoon(program, broken.resolve, clock);
       void this.#starts.remember(startMs ?? this.#health.answered(), health);
       const ready = async (): Promise<void> => (folder.replaced.length > 0 ? await scan() : undefined);
       const misplaced = new MisplacedData({ program, folder, health, ownFolder: this.#options.folder });

@@ -101,6 +101,20 @@ test("no request fails while the server itself is killed, and each takes effect 
   });
 });
 
+test("no request fails if the server dies under a wrapper that stays, as nodemon does", async () => {
+  await nodes.end();
+  const run = `node ${SERVER} & echo $! > $DATA/../${PID_FILE}; exec sleep 600`;
+  nodes = await Nodes.make({ hosts: 1, extra: `pools: [{ id: main, run: ${JSON.stringify(run)}, data: ./notes }]` });
+  mkdirSync(join(nodes.folder, "notes"));
+  nodes.startAll();
+  const host = await nodes.served();
+  expect((await post("before")).ok).toBe(true);
+  process.kill(Number(readFileSync(join(nodes.folder, PID_FILE), "utf8")), "SIGKILL");
+  expect((await post("after")).ok).toBe(true);
+  expect(await notes()).toEqual(["before", "after"]);
+  expect(nodes.log(host)).toContain("no longer listens on $PORT");
+});
+
 test("a client that breaks off while the server starts, and sends the request again, gets its answer", async () => {
   const host = nodes.hosts.get(await nodes.served());
   const url = `http://127.0.0.1:${host?.listen}/notes`;
