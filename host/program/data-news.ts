@@ -60,7 +60,13 @@ export function refusedData({ data, aside, changed }: AsideData, reason: string)
 
 /** Files that were in a folder before the pool came there. */
 export const foreignData = (data: string, aside: string): string =>
-  `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them`;
+  `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them. ${OTHER_SERVER}`;
+
+/** After a change of `data`. @param files what the pool has. */
+export const movedData = (data: string, files: readonly string[]): string =>
+  `${data} is a new folder for this pool, which has put its ${filesText(files.length)} there. ${OTHER_SERVER}`;
+
+const OTHER_SERVER = "If this folder is meant for another server, give that a pool with another id";
 
 /** @param files what the pool has. */
 export const restoredData = (data: string, files: readonly string[]): string =>

@@ -10,6 +10,7 @@ import type { Db } from "../store/sqlite/db.ts";
 import { asideData } from "./data-news.ts";
 import { EarlyFolder, isBusy } from "./data/early-folder.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
+import { beforeReplacing } from "./process/other-writers.ts";
 import { ProgramHealth, type ProgramHealthOptions } from "./process/program-health.ts";
 import { problemOfOpenFiles, usesFolder } from "./process/program-problem.ts";
 import { hasProgramOn, ProgramProcess } from "./process/program-process.ts";
@@ -203,6 +204,7 @@ export class EarlyProgram {
     const { data, folder, isAlone } = this.#options;
     const path = (await isAlone()) && (await this.#isFree(data)) ? data : join(folder, "early");
     const changed = path === data ? await this.#published.different(data, this.#changed) : [];
+    beforeReplacing(path, this.#options.log);
     const aside = await this.#published.copyTo(path, changed);
     if (path === data) {
       this.#changed = [];

@@ -1,15 +1,17 @@
 /** Puts the data of a pool into the folder of its program, before the program starts. */
 import { existsSync } from "node:fs";
+import type { FastifyBaseLogger } from "fastify";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
 import { ProgramFolder } from "./data/program-folder.ts";
-import { asideData, foreignData, rescuedData, restoredData, takenData } from "./data-news.ts";
+import { asideData, foreignData, movedData, rescuedData, restoredData, takenData } from "./data-news.ts";
 import { editOf } from "./data/folder-edit.ts";
 import { filesBelow } from "./data/folder-files.ts";
 import { isOfVault } from "./program-end.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
+import { beforeReplacing } from "./process/other-writers.ts";
 import { endProgramsOn } from "./process/program-process.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
 import { isDamaged } from "./data/write-ahead-log.ts";
@@ -27,6 +29,7 @@ export interface OpenFolderOptions extends Following {
   readonly data: string;
   readonly left: LeftFolder;
   readonly health: Pick<ProgramHealth, "noticed" | "isBack">;
+  readonly log: Pick<FastifyBaseLogger, "warn">;
   /** Whether another host of this machine has served with the same folder. */
   readonly isShared: () => boolean;
 }
@@ -74,7 +77,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   if (version > 0 && left.isChanged(epoch)) {
     const known = await access.read({ type: "local" }, (db) => filesOf(db).map((row) => String(row["path"])));
     const edit = editOf(data, { known, newer, changed });
-    if (edit?.isEmptied) health.noticed(restoredData(data, known));
+    if (edit?.isEmptied) health.noticed(published.isOwn(data) ? restoredData(data, known) : movedData(data, known));
     else if (edit !== null) {
       const folder = openEdited(data, known);
       // Not before: while somebody has a database locked, the host tries again.
@@ -85,12 +88,13 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
       }
     }
   }
+  if (version > 0) beforeReplacing(data, options.log);
   left.enter();
   if (version > 0) {
     const isForeign = !published.isOwn(data) && !isShared();
     const aside = published.moveTo(data, changed);
-    if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }));
-    else if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
+    if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
+    else if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }));
   } else if (!existsSync(data))
     throw new Error(`there is no folder ${data}. Create it, with the data of the program if it has any`);
   else published.own(data);

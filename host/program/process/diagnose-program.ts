@@ -2,7 +2,8 @@
 import { request } from "node:http";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { ProgramHealth } from "./program-health.ts";
-import { problemOfDatabase } from "./program-problem.ts";
+import { endWriterText, otherWriters, type OtherWriter } from "./other-writers.ts";
+import { problemOfDatabase, processesBelow } from "./program-problem.ts";
 import type { ProgramProcess } from "./program-process.ts";
 import { HANGS } from "../../../shared/wire/program-report.ts";
 
@@ -28,12 +29,19 @@ export async function diagnoseProgram(options: DiagnoseOptions, signal: AbortSig
   await Promise.all([findDatabases(options, signal), findSilence(options, signal)]);
 }
 
-/** Looks for databases that the program keeps elsewhere: often until it has one in its folder, and then now and then. */
+/** Looks for databases that the program keeps elsewhere, and for other writers: often until it has one in its folder, and then now and then. */
 async function findDatabases({ program, folder, health, clock }: DiagnoseOptions, signal: AbortSignal): Promise<void> {
+  // Looking at all processes takes milliseconds, and a harmful one is usually older than the program.
+  let looksAtOthers = true;
   for (let restMs = LOOK_MS; !signal.aborted;) {
     await sleep(clock, restMs, signal).catch(() => undefined);
     restMs = folder.hasDatabase ? LATER_MS : LOOK_MS;
-    const problem = signal.aborted ? null : problemOfDatabase(program.pid, folder.path, folder.hasDatabase);
+    if (signal.aborted) return;
+    const others: readonly OtherWriter[] =
+      looksAtOthers && folder.hasDatabase ? otherWriters(folder.path, processesBelow(program.pid)) : [];
+    const harmful = others.find(({ isHarmful }) => isHarmful);
+    looksAtOthers = harmful !== undefined || !folder.hasDatabase;
+    const problem = harmful ? endWriterText(harmful) : problemOfDatabase(program.pid, folder.path, folder.hasDatabase);
     if (problem !== null) health.found(problem, 2 * restMs);
   }
 }

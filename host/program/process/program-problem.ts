@@ -120,6 +120,9 @@ function flagsOf(descriptor: string): number {
 
 const mayWrite = (flags: number): boolean => (flags & (constants.O_WRONLY | constants.O_RDWR)) !== 0;
 
+/** @param descriptor the file in `/proc` that describes how a file is open. */
+export const isWritable = (descriptor: string): boolean => mayWrite(flagsOf(descriptor));
+
 const openFilesOf = (pid: number): readonly string[] => descriptorsOf(pid).map(({ file }) => file);
 
 export function processesBelow(pid: number): readonly number[] {

@@ -1,4 +1,6 @@
 /** What a host does with files that a person has changed, or deleted, while the program did not run there. */
+import { spawn, type ChildProcess } from "node:child_process";
+import { once } from "node:events";
 import {
   existsSync,
   mkdirSync,
@@ -13,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { zstdCompressSync } from "node:zlib";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { LeftFolder } from "../../../host/program/data/left-folder.ts";
 import type { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
@@ -64,7 +66,8 @@ async function serve(epoch: number, program = "program"): Promise<void> {
   access.fence = fenceOf(epoch);
   const published = new PublishedFolder(join(root, program), { files: NO_LARGE_FILES, folders: [] });
   const health = { noticed: (text: string) => void notices.push(text), isBack: () => undefined };
-  folder = await openFolder({ access, clock: systemClock, published, data, left, health, isShared: () => false });
+  const log = { warn: (fields: unknown) => void notices.push((fields as { reason: string }).reason) };
+  folder = await openFolder({ access, clock: systemClock, published, data, left, health, log, isShared: () => false });
 }
 
 function publish(): void {
@@ -197,4 +200,44 @@ test("a query of the database after a kill is no change", async () => {
   expect(left.changedSince(2, true)).toContain("shop.db");
   await serve(2);
   expect(notices).toEqual([]);
+});
+
+/** Returns a process of a person that has the database open, and has run these statements. */
+async function holder(sql: string): Promise<ChildProcess> {
+  const code = `globalThis.db = new (require("node:sqlite").DatabaseSync)(process.argv[1]); db.exec(process.argv[2]);
+    console.log("open"); setInterval(() => {}, 1000)`;
+  const child = spawn(process.execPath, ["-e", code, inData("shop.db"), sql], { stdio: ["ignore", "pipe", "ignore"] });
+  onTestFinished(() => void child.kill("SIGKILL"));
+  await once(child.stdout, "data");
+  return child;
+}
+
+test.runIf(process.platform === "linux")(
+  "a host keeps the files as they are while a process could mix the old database with the new log",
+  async () => {
+    leave(1);
+    const child = await holder("");
+    await expect(serve(3)).rejects.toThrow(new RegExp(`^process ${child.pid} .*shop.db open.*End it$`, "s"));
+    child.kill("SIGKILL");
+    await once(child, "exit");
+    await serve(3);
+    expect(sqlite(inData("shop.db"), "select a from t")).toEqual([1]);
+  },
+);
+
+test.runIf(process.platform === "linux")("a host names a process that is left with the old database", async () => {
+  leave(1);
+  const child = await holder("select * from t");
+  await serve(3);
+  expect(notices).toEqual([expect.stringMatching(new RegExp(`^process ${child.pid} .*open the file again$`, "s"))]);
+});
+
+test("a host says that a pool keeps its data if the configuration names the folder of another server", async () => {
+  leave(1);
+  data = join(root, "other");
+  mkdirSync(data);
+  writeFileSync(inData("customers.txt"), "of another server");
+  left = new LeftFolder(join(root, "left"), data);
+  await serve(3);
+  expect(notices).toEqual([expect.stringMatching(/had other files .* give that a pool with another id$/)]);
 });
