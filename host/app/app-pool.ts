@@ -111,6 +111,8 @@ export class AppPool implements Pool {
     const name = typeof nameOrRun === "string" ? nameOrRun : null;
     const given = typeof nameOrRun === "function" ? nameOrRun : namedRun;
     if (typeof given !== "function") throw misuse(needsFunction("write"));
+    if (typeof nameOrRun === "function" && typeof namedRun === "function")
+      throw misuse("it takes one function. Put all statements into it, so that they commit together");
     // With the two swapped, the name would be a key, and each later request would get the result of the first.
     if (typeof nameOrRun === "object" && nameOrRun !== null) throw misuse(REQUEST_FIRST);
     const run = this.#checked(given, { isWrite: true, request: this.#lineOf(from) });

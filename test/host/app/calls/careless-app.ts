@@ -46,6 +46,7 @@ export default (async (app, { pool }) => {
     void pool.write(request, bad).then((written) => reply.send(written));
   });
   app.post("/swapped", (request) => pool.write("add", request as never, add("swapped")));
+  app.post("/two-functions", (request) => pool.write(request, add("swapped") as never, add("second")));
   app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {
     void pool.write("order-1", bad);

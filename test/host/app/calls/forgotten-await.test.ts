@@ -71,6 +71,7 @@ it("an answer waits for a write without `await`, and the log names the line", as
 
 it.each([
   ["whose request and name are swapped", "/swapped", "500", "the request comes first"],
+  ["with two functions", "/two-functions", "500", "it takes one function"],
   ["that returns too much", "/long-result", "413", "Return less"],
 ])("a write %s fails, and the log says what to change", async (_, path, status, advice) => {
   expect(await post(path)).toBe(status);
