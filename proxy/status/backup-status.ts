@@ -12,9 +12,11 @@ const PATIENCE_MS = 120_000;
 export function backupStatus(
   configured: readonly BackupConfig[],
   pools: readonly PoolId[],
-  reports: readonly Pick<HostReport, "backups">[],
+  reports: readonly Partial<Pick<HostReport, "backups" | "host">>[],
 ): BackupStatus[] {
-  const reported = reports.flatMap(({ backups = [] }) => backups);
+  const reported = reports.flatMap(({ host = "a host", backups = [] }) =>
+    backups.map((one) => (one.problem === null ? one : { ...one, problem: `${host}: ${one.problem}` })),
+  );
   return configured.flatMap(({ to: place, everyMs, pools: wanted }) => {
     const to = placeText(place);
     const unknown = (wanted ?? []).filter((pool) => !pools.includes(pool));
@@ -33,8 +35,15 @@ export function backupStatus(
   });
 }
 
+const NOT_YET = "no host reports a copy yet; one begins within some 20 s, unless the hosts need a restart";
+
 export function backupText({ pool, to, ageMs, problem, proof }: BackupStatus): string {
-  const age = ageMs === null ? "a host has just begun to make it" : `complete until ${spanText(ageMs)} ago`;
+  const age =
+    ageMs === null
+      ? problem === null
+        ? NOT_YET
+        : "its host has made no copy since it began"
+      : `complete until ${spanText(ageMs)} ago`;
   const failed = problem === null ? "" : `. The last attempt failed: ${problem}`;
   return `backup of pool ${pool} in ${to}: ${age}${proof === undefined ? "" : proofText(proof)}${failed}`;
 }
@@ -44,6 +53,8 @@ const proofText = ({ ageMs, tookMs, problem }: NonNullable<BackupStatus["proof"]
     ? `, restored on trial ${spanText(ageMs)} ago in ${spanText(tookMs)}`
     : `. It CANNOT BE RESTORED: ${problem}`;
 
-/** What to do about a backup that failed or is old. */
-export const LATE_BACKUP_CURE =
-  "check whether the disk is mounted and has room, or whether hosts reach the bucket. Copying goes on by itself then; see docs/backup.md";
+/** Returns what to do about a backup that failed or is old. */
+export const lateBackupCure = ({ problem }: BackupStatus): string =>
+  problem?.includes("cannot be decrypted with the keys") === true
+    ? "copy the file of backup[].key from the machine that began the backup to all others, keep their old files, and restart their hosts. If all have the same file, the backup is damaged; see docs/backup.md"
+    : "check whether the disk is mounted and has room, or whether hosts reach the bucket. Copying goes on by itself then; see docs/backup.md";

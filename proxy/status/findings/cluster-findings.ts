@@ -1,5 +1,5 @@
 /** Findings about the cluster as a whole. No table has a row for them, so `hotspare status` prints them first. Pure. */
-import { backupText, LATE_BACKUP_CURE } from "../backup-status.ts";
+import { backupText, lateBackupCure } from "../backup-status.ts";
 import { copyText, RESTING, RESUME } from "../copy-text.ts";
 import { namesOf, sentence, step, warn, withEvents, type Finding } from "./finding.ts";
 import { passingError, setClockOf, trouble, warning } from "./finding-line.ts";
@@ -18,9 +18,10 @@ function lateBackups({ backups = [] }: Whole): Finding | null {
   if (late.length === 0) return null;
   const headline = `A backup of ${namesOf(late.map(({ pool: id }) => ({ id })))} is late.`;
   const texts = late.map(backupText);
+  const steps = [...new Set(late.map(lateBackupCure))].map((cure) => step(sentence(cure), "", "hotspare doctor"));
   return {
-    ...warn(headline, `${texts.join("; ")}.`, step(sentence(LATE_BACKUP_CURE), "", "hotspare doctor")),
-    lines: texts.map((text) => passingError("backup", text, LATE_BACKUP_CURE)),
+    ...warn(headline, `${texts.join("; ")}.`, ...steps),
+    lines: late.map((one) => passingError("backup", backupText(one), lateBackupCure(one))),
   };
 }
 

@@ -37,6 +37,17 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
   });
 }
 
+/** A hook may refuse the handover for as long as it likes, and the host tries again in silence. */
+export const stillServing = ({ hosts, pools }: JudgedView): readonly Finding[] =>
+  hosts.flatMap(({ id, offline = null }) => {
+    const pool = pools.find(({ primary, state }) => primary === id && state === "serving");
+    if (offline === null || pool === undefined) return [];
+    const text = `${id} should be offline, and still serves ${pool.id}`;
+    const why = step("See why no other host gets it.", "A hook may refuse.", `hotspare switchover --pool ${pool.id}`);
+    const line = warning("operations", text, `run ${why.command}, which says why no other host gets it`);
+    return [{ ...warn(`${text}.`, "Do not stop its machine yet.", why), lines: [line] }];
+  });
+
 /** A route that one copy lacks sends its clients to another pool. The doctor compares the keys itself. */
 export function differentConfigurations({ hosts, proxies }: JudgedView): readonly Finding[] {
   const running = [...hosts, ...proxies].filter(({ health = "up", configHash }) => health === "up" && configHash);

@@ -243,6 +243,19 @@ describe("the status page begins with", () => {
     expect(findings({ ...status, hosts })[0]?.detail).toMatch(/^The configuration of host-b is not that of host-a/);
   });
 
+  test("the host that was taken offline, and whose pool no other host gets", () => {
+    const status = statusOf(followed());
+    const hosts = status.hosts.map((host) => (host.id === A ? { ...host, offline: "ann took it offline" } : host));
+    expect(findings({ ...status, hosts })[0]?.headline).toBe("host-a should be offline, and still serves main.");
+  });
+
+  test("the key, and not the disk, for a backup that a host cannot decrypt", () => {
+    const backups = [backupOf("/mnt/backup", "host-b: it cannot be decrypted with the keys of this machine")];
+    expect(findings({ ...statusOf(followed()), backups })[0]?.steps).toMatchObject([
+      { order: expect.stringMatching(/^Copy the file of backup\[]\.key/) },
+    ]);
+  });
+
   test("the standby whose disk is nearly full", () => {
     const shortage = "the disk of /srv/notes has less than 32 MiB left";
     const world = followed().after(100);
