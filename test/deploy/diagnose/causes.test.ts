@@ -226,3 +226,17 @@ test("a host that is ahead of a vault that serves keeps its data, and the vault 
   const hosts = [primary, { ...standby, report: report({}, { alarm: BEHIND }) }];
   expect(diagnose(facts({ hosts }))[0]?.mend).toMatch(/^keep the data folder of host-b/);
 });
+
+test.each([
+  ["the same term gets a checkpoint", "a", /^do not stop host-a, .* hotspare checkpoint --pool main now/],
+  ["a later term may lack their writes", "b", /^keep the data folder of host-b/],
+])("standbys are ahead of the vault, and a primary in %s", (_, term, cure) => {
+  const fenceOf = (id: string) => ({ id: id.repeat(32) }) as NonNullable<PoolReport["fence"]>;
+  const serving = report({ host: "host-a" }, { role: "primary", serving: true, fence: fenceOf(term), slot: 20 });
+  const ahead = report({}, { alarm: BEHIND, fence: fenceOf("a"), slot: 9 });
+  const hosts = [
+    { ...primary, report: serving },
+    { ...standby, report: ahead },
+  ];
+  expect(diagnose(facts({ hosts }))[0]?.mend).toMatch(cure);
+});

@@ -58,10 +58,21 @@ function behind(facts: DoctorFacts): readonly FindingLine[] {
   const text = `the vault is older than the data of ${hosts}: it lacks writes of ${pools.join(", ")}`;
   const isServed = facts.status.pools.some(({ id, state }) => pools.includes(id) && state === "serving");
   const guide = "docs/troubleshooting.md, When the vault is older than the hosts";
+  // A primary whose term has not ended has all that they have, and its checkpoint closes the gap.
+  const primaries = ahead.map(({ pool, fence, slot }) =>
+    reportedPools(facts).find(
+      (one) => one.pool === pool && one.serving && fence !== null && one.fence?.id === fence.id && one.slot >= slot,
+    ),
+  );
+  const whole = primaries.every((one) => one !== undefined) ? [...new Set(primaries.map(({ host }) => host))] : null;
+  const commands = pools.map((pool) => `hotspare checkpoint --pool ${pool}`).join(" and ");
   // Since then other hosts may have acknowledged writes that the newer vault lacks.
-  const mend = isServed
-    ? `keep the data folder of ${hosts}: it may have the only copy of these writes; see ${guide}`
-    : `stop all hosts, put the newest vault back, and start them. If it is lost, keep all data folders, and see ${guide}`;
+  const mend =
+    whole !== null
+      ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again`
+      : isServed
+        ? `keep the data folder of ${hosts}: it may have the only copy of these writes; see ${guide}`
+        : `stop all hosts, put the newest vault back, and start them. If it is lost, keep all data folders, and see ${guide}`;
   return [passingError("vault", text, mend, { states: pools.map(trouble.behind) })];
 }
 
