@@ -8,6 +8,7 @@ import type { TlsFiles } from "../shared/config/settings/config.ts";
 export interface Wish {
   readonly names?: string;
   readonly days?: number;
+  readonly usages?: string;
 }
 
 const HERE = "IP:127.0.0.1,DNS:localhost";
@@ -36,13 +37,16 @@ export class Authority {
   }
 
   /** Issues a certificate for both sides of a connection on this machine, with this authority as `ca`. */
-  issue(name: string, { names = HERE, days = 30 }: Wish = {}): TlsFiles & { readonly ca: string } {
+  issue(
+    name: string,
+    { names = HERE, days = 30, usages = "serverAuth,clientAuth" }: Wish = {},
+  ): TlsFiles & { readonly ca: string } {
     this.#serial += 1;
     const [cert, key, request, extensions] = ["crt", "key", "csr", "ext"].map((ending) =>
       this.#file(`${name}.${ending}`),
     );
     if (!cert || !key || !request || !extensions) throw new Error("four files");
-    writeFileSync(extensions, `subjectAltName=${names}\nextendedKeyUsage=serverAuth,clientAuth\n`);
+    writeFileSync(extensions, `subjectAltName=${names}\nextendedKeyUsage=${usages}\n`);
     openssl(["req", ...KEY, "-keyout", key, "-out", request, "-subj", `/CN=${name}`]);
     const signer = ["-CA", this.ca, "-CAkey", this.#file("ca.key"), "-set_serial", String(this.#serial)];
     openssl(["x509", "-req", "-in", request, ...signer, "-days", String(days), "-extfile", extensions, "-out", cert]);

@@ -2,13 +2,13 @@
  * Decides whether a running node keeps its certificate although its files have another one. Pure.
  *
  * A node keeps a certificate that others accept if they would reject the new one: it has expired, another CA has signed
- * it, or it lacks an address of this node. The clock may be wrong. If neither certificate is valid by it, the node uses
+ * it, or it lacks a purpose or an address of this node. The clock may be wrong. If neither certificate is valid by it, the node uses
  * the one that expires last, so a wrong clock never replaces a certificate that works by one that has expired.
  */
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { certificatesIn, type TlsMaterial } from "./tls-material.ts";
-import { signerConcerns, timeConcerns } from "./tls-concerns.ts";
+import { purposeConcerns, signerConcerns, timeConcerns } from "./tls-concerns.ts";
 
 /**
  * Returns why others would reject the certificate in `found`, if that of `used` serves better; otherwise `null`.
@@ -43,5 +43,7 @@ const isNamed = (certificate: X509Certificate, name: string): boolean =>
 function rejections(material: TlsMaterial, nowMs: number): readonly string[] {
   const key = `tls.${material.section}.cert`;
   const concerns = certificatesIn(material.cert).flatMap((one) => timeConcerns(key, one, nowMs));
-  return [...concerns, ...signerConcerns(material)].filter(({ isRejected }) => isRejected).map(({ reason }) => reason);
+  return [...concerns, ...signerConcerns(material), ...purposeConcerns(material)]
+    .filter(({ isRejected }) => isRejected)
+    .map(({ reason }) => reason);
 }

@@ -21,6 +21,7 @@ export function tlsConcerns({ section, cert, ca }: TlsMaterial, nowMs: number): 
     ...chain.flatMap((one) => timeConcerns(`tls.${section}.cert`, one, nowMs)),
     ...authorities.flatMap((one) => timeConcerns(`tls.${section}.ca`, one, nowMs)),
     ...signerConcerns({ section, cert, ca }),
+    ...purposeConcerns({ section, cert, ca }),
   ];
 }
 
@@ -55,3 +56,27 @@ export function signerConcerns({
   const signed = [...between, ...authorities].some((one) => own.checkIssued(one) && own.verify(one.publicKey));
   return signed ? [] : [rejected(`tls.${section}.cert is not signed by tls.${section}.ca: other nodes will reject it`)];
 }
+
+const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+
+/** Every node also connects to others. The usual profile of a web server does not allow that. */
+export function purposeConcerns({
+  section,
+  cert,
+  ca,
+}: Pick<TlsMaterial, "section" | "cert" | "ca">): readonly TlsConcern[] {
+  // Without the extension a certificate serves every purpose.
+  const usages: readonly string[] | undefined = certificatesIn(cert)[0]?.keyUsage;
+  if (section !== "control" || ca === null || usages === undefined || usages.includes(CLIENT_AUTH)) return [];
+  return [
+    rejected(
+      "tls.control.cert: the certificate lacks the extended key usage clientAuth, which a node needs beside serverAuth",
+    ),
+  ];
+}
+
+/** Returns what to do if the concern is about the time of a CA; `null`: it is about another certificate. */
+export const authorityCure = (reason: string): string | null =>
+  /^tls\.\w+\.ca(?:, tls\.\w+\.ca)*: the certificate of .* expire/s.test(reason)
+    ? "renew the CA, and put it in the place of the old one into the ca file of every machine. If it has a new key, see docs/tls.md, To change the CA"
+    : null;

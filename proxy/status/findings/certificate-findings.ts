@@ -1,5 +1,6 @@
 /** What needs attention about certificates. All nodes of a machine have the same ones, so each is named once. Pure. */
 import { NO_NEW_CONNECTIONS } from "../../../shared/tls/reported-concerns.ts";
+import { authorityCure } from "../../../shared/tls/tls-concerns.ts";
 import { certificateCure } from "../issued-certificates.ts";
 import { sentence, step, warn, type Finding } from "./finding.ts";
 import { lastingError, trouble, warning, type FindingLine } from "./finding-line.ts";
@@ -21,7 +22,7 @@ const isOfTrial = ({ reason }: Concern): boolean => reason.includes(NO_NEW_CONNE
 /** Returns what to do if the certificate itself may be good; `null`: it has to be replaced. */
 function caCure(concern: Concern): string | null {
   if (isOfTrial(concern)) return SHARE_CAS;
-  return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : null;
+  return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : authorityCure(concern.reason);
 }
 
 /** Returns the reasons why nodes or clients do not reach others now, apart from what will be one. */

@@ -256,6 +256,13 @@ describe("the status page begins with", () => {
     ]);
   });
 
+  test("the advice to renew the CA, and not the certificate of a node, if the CA expires", () => {
+    const status = statusOf(followed());
+    const reason = "tls.control.ca, tls.data.ca: the certificate of CN=ours expires on Monday";
+    const hosts = status.hosts.map((host) => ({ ...host, certificates: [{ reason, isRejected: false }] }));
+    expect(findings({ ...status, hosts })[0]?.steps).toMatchObject([{ order: expect.stringMatching(/^Renew the CA/) }]);
+  });
+
   test("the standby whose disk is nearly full", () => {
     const shortage = "the disk of /srv/notes has less than 32 MiB left";
     const world = followed().after(100);

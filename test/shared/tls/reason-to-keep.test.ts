@@ -62,3 +62,9 @@ test("a certificate that is not valid yet does not replace a valid one", async (
   expect(reasonToKeep(long, later, validFromMs(later) - 1)).toMatch(/CN=later is not valid before/);
   expect(reasonToKeep(long, later, validFromMs(later))).toBeNull();
 });
+
+test("a certificate that is only for servers does not replace that of a node, which also connects to others", async () => {
+  const web = await readTlsMaterial("control", ours.issue("web", { usages: "serverAuth" }));
+  expect(reasonToKeep(long, web, Date.now())).toMatch(/lacks the extended key usage clientAuth/);
+  expect(reasonToKeep({ ...long, section: "public" }, { ...web, section: "public" }, Date.now())).toBeNull();
+});

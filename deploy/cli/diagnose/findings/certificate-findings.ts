@@ -1,4 +1,5 @@
 /** Checks the certificates of this machine, and whether the nodes and this machine accept those of each other. Pure. */
+import { authorityCure } from "../../../../shared/tls/tls-concerns.ts";
 import { respondingHosts, type DoctorFacts, type TlsFacts } from "./facts.ts";
 import {
   orOk,
@@ -36,10 +37,12 @@ function ownFindings({ section, files, trouble: reason, concerns, openKey }: Tls
     return [lastingError(SUBJECT, reason, `check the files of tls.${section}; see docs/tls.md`, links)];
   const renew = `replace ${files.cert} and ${files.key} by a new certificate and its key: nodes apply them within seconds`;
   const mendOf = (concern: string): string =>
-    NOT_YET.test(concern) ? `${setClockOf("this machine")}. If it is right, ${renew}` : renew;
+    NOT_YET.test(concern)
+      ? `${setClockOf("this machine")}. If it is right, ${renew}`
+      : (authorityCure(concern) ?? renew);
   return [
     ...concerns.map(({ reason: concern, isRejected }) =>
-      isRejected ? lastingError(SUBJECT, concern, mendOf(concern), links) : warning(SUBJECT, concern, renew),
+      isRejected ? lastingError(SUBJECT, concern, mendOf(concern), links) : warning(SUBJECT, concern, mendOf(concern)),
     ),
     ...(openKey === null ? [] : [warning(SUBJECT, `other users can read ${openKey}`, `chmod 600 ${openKey}`)]),
   ];
