@@ -1,5 +1,6 @@
 /** Processes that end while one of their threads is blocked: it opens a pipe that has no writer, like a file in a share that hangs. */
 import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, constants, openSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -34,7 +35,7 @@ function start(blocked: string, before = "") {
   const child = spawn(process.execPath, ["--input-type=module", "-e", code], { stdio: ["pipe", "pipe", "pipe"] });
   const ended = new Promise<number | null>((resolve) => child.once("close", resolve));
   const outcome = Promise.all([ended, text(child.stdout), text(child.stderr)]);
-  return { outcome, pipe };
+  return { outcome, pipe, output: child.stdout };
 }
 
 it.skipIf(process.platform === "win32").each(Object.entries(BLOCKED))(
@@ -47,7 +48,9 @@ it.skipIf(process.platform === "win32").each(Object.entries(BLOCKED))(
 it.skipIf(process.platform === "win32")(
   "where no process can be replaced, it ends with its code when the call does",
   async () => {
-    const { outcome, pipe } = start(BLOCKED["thread of its own"], "process.execve = undefined;");
+    const { outcome, pipe, output } = start(BLOCKED["thread of its own"], "process.execve = undefined;");
+    // With a writer from the start, the thread could end before the process looks at it.
+    await once(output, "readable");
     const writer = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK);
     expect(await outcome).toEqual([69, "[false,true]", ""]);
     closeSync(writer);
