@@ -1,6 +1,6 @@
 /** Backups of a cluster that serves: copied by a standby, complete at every moment, and enough to begin again. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
@@ -9,6 +9,7 @@ import { parsePoolId, type Sha256 } from "../../shared/ids.ts";
 import { slot } from "../../shared/position.ts";
 import type { HostStatusFile } from "../../shared/wire/host-status.ts";
 import { MAIN } from "../program.ts";
+import { temporaryFolder } from "../shared/config/example-config.ts";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
 import { Writers } from "./writers.ts";
@@ -124,3 +125,20 @@ async function adopt(nodes: Nodes, copy: string, ids: readonly string[]): Promis
   hotspare("restore", "--to", file);
   expect(ids.filter((id) => !idsIn(file).has(id))).toEqual([]);
 }
+
+const [served, backups] = [temporaryFolder(), temporaryFolder()];
+
+test("backup adopt refuses the folder in which the original runs its server, and creates nothing", async () => {
+  const server = join(import.meta.dirname, "../../examples/notes/server.js");
+  const extra = `pools: [{ id: main, run: "exec node ${server}", data: "${served}" }]\nbackup: [{ to: "${backups}", every: 1s }]`;
+  const nodes = await Nodes.make({ hosts: 1, extra });
+  onTestFinished(() => nodes.end());
+  nodes.startAll();
+  await nodes.served();
+  expect((await fetch(`${nodes.url()}/notes`, { method: "POST", body: "live" })).ok).toBe(true);
+  await until(async () => (await nodes.output("status")).includes("complete until"));
+  const config = join(nodes.folder, "trial", "hotspare.yaml");
+  const args = [MAIN, "backup", "adopt", backups, "--yes", "--no-start", "--config", config];
+  expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/runs the server of pool main/);
+  expect(existsSync(config)).toBe(false);
+});
