@@ -20,7 +20,7 @@ export interface OtherWriter {
   readonly isHarmful: boolean;
 }
 
-/** A proxy has many more, and no database. */
+/** A proxy has many more, and no database. A server opens its database before it accepts connections. */
 const MAX_DESCRIPTORS = 1000;
 const MAX_COMMAND = 100;
 /** Only a host has such a file open. */
@@ -38,8 +38,9 @@ export function otherWriters(data: string, own: readonly number[] = []): readonl
 
 function writerAt(pid: number, folder: string): readonly OtherWriter[] {
   const names = namesIn(`/proc/${pid}/fd`);
-  if (names.length > MAX_DESCRIPTORS) return [];
-  const open = names.map((name) => ({ name, file: linkOf(`/proc/${pid}/fd/${name}`) ?? "" }));
+  const fileOf = (name: string): string => linkOf(`/proc/${pid}/fd/${name}`) ?? "";
+  if (!names.some((name) => Number(name) < MAX_DESCRIPTORS && fileOf(name).startsWith(folder))) return [];
+  const open = names.map((name) => ({ name, file: fileOf(name) }));
   const written = open.filter(({ name, file }) => file.startsWith(folder) && isWritable(`/proc/${pid}/fdinfo/${name}`));
   if (written.length === 0 || open.some(({ file }) => OF_HOST.test(file))) return [];
   const isProgram = linesIn(`/proc/${pid}/environ`).join("\n").includes("HOTSPARE_RUN_DATA=");

@@ -202,9 +202,10 @@ test("a query of the database after a kill is no change", async () => {
   expect(notices).toEqual([]);
 });
 
-/** Returns a process of a person that has the database open, and has run these statements. */
+/** Returns a process that has the database open, has run these statements, and has as many descriptors as a busy server. */
 async function holder(sql: string): Promise<ChildProcess> {
   const code = `globalThis.db = new (require("node:sqlite").DatabaseSync)(process.argv[1]); db.exec(process.argv[2]);
+    for (let i = 0; i < 1005; i += 1) require("node:fs").openSync("/dev/null");
     console.log("open"); setInterval(() => {}, 1000)`;
   const child = spawn(process.execPath, ["-e", code, inData("shop.db"), sql], { stdio: ["ignore", "pipe", "ignore"] });
   onTestFinished(() => void child.kill("SIGKILL"));
