@@ -57,7 +57,7 @@ const MAX_TEXT = 1024;
 const LOOK_MS = 10_000;
 const RETRY_MS = 60_000;
 
-/** Each time for a copy is also one for a look. */
+/** Returns a divisor of `every`, so that the host looks whenever a copy is due. */
 const lookMsOf = ({ everyMs }: BackupConfig): number => Math.floor(everyMs / Math.ceil(everyMs / LOOK_MS));
 
 function isDue({ triedMs, problem }: Kept, backup: BackupConfig, nowMs: number): boolean {

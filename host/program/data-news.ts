@@ -46,7 +46,7 @@ export function asideData({ data, aside, changed }: AsideData): string {
     databases.length === 0 ? `cp -r ${aside}/. ${data}` : `tar -C ${aside}${except} -cf - . | tar -C ${data} -xf -`;
   const commands = names.length === databases.length ? restore : [...restore, copy];
   const run = commands.map((command) => `\`${command}\``).join(" and ");
-  const way = `Usually nothing is to do, also after a mere chown. To put them in place of the pool's data, which drops every write that they lack, run ${run}`;
+  const way = `A chown alone counts as a change, too. To replace the pool's data by these files, run ${run}. That drops every write that they lack`;
   const [first = ""] = changed;
   const what = changed.length === 1 ? join(data, first) : `${changed.length} files in ${data}, such as ${first},`;
   return `somebody has changed ${what} while the program did not run. After a crash, a restart of the machine or a takeover the folder may lack acknowledged writes, so the pool continues with its own data. The changed files are in ${aside}. ${way}`;

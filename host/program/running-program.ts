@@ -30,11 +30,10 @@ export function awaited<T = RunningProgram>(): PromiseWithResolvers<T> {
 
 /** After a broken connection, the program's shell has so long to notice that the program has ended. */
 const END_MS = 500;
-/** Its last error follows. */
 const DEAF = "the program still runs, but no longer listens on $PORT, as after a crash under nodemon or node --watch";
 
 /**
- * Returns whether the program ends. One that no longer listens has to: a wrapper may outlive the server.
+ * Returns whether the program ends. The host ends one that no longer listens, because a wrapper may outlive the server.
  *
  * @param end lets the host end it for that reason.
  */

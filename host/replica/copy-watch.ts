@@ -66,7 +66,7 @@ export class CopyWatch {
     return this.#shortage;
   }
 
-  /** Why this host could not put the pool's data into the other folder; `null`: it could. */
+  /** Why this host could not put the pool's data into the folder of its program; `null`: it could. */
   get obstacle(): string | null {
     return this.#obstacle;
   }
