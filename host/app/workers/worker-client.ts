@@ -23,6 +23,10 @@ const MAX_CALLS = 64;
 /** So often the line of a statement that lacks values is looked for, which takes some time. */
 const MAX_LOOKS = 1000;
 const MAX_LETTERS = 200;
+/** Taken for a key, such a statement would never run. */
+const CHANGES_ROWS =
+  /^\s*(?:(?:insert(?:\s+or\s+\w+)?|replace)\s+into\s.*\b(?:values|select)\b|update\s+\S+\s+set\s.*=|delete\s+from\s+\S+\s*(?:;|where\b|$))/is;
+const STATEMENT = /^\s*(?:--|\/\*|(?:select|insert|replace|update|delete|with|values|pragma|explain)\b)/i;
 
 type Callee = Parameters<typeof traceCall>[0];
 
@@ -69,7 +73,7 @@ export class WorkerClient implements WorkerPool {
   }
 
   async write(key: string | null, ...queries: readonly Query[]): Promise<WorkerWritten> {
-    if (Array.isArray(key) || (queries.length === 0 && typeof key === "string" && /\s/.test(key)))
+    if (Array.isArray(key) || (typeof key === "string" && (queries.length === 0 ? /\s/ : CHANGES_ROWS).test(key)))
       throw misuse("the first argument must be a key or null, as in pool.write(null, sql)");
     return await this.#call<WorkerWritten>({ type: "write", key, queries });
   }
@@ -85,11 +89,13 @@ export class WorkerClient implements WorkerPool {
    */
   check(queries: readonly Query[], callee?: Callee): void {
     for (const [at, query] of queries.entries()) {
+      const before = queries[at - 1];
+      const followsGap = typeof before === "string" && this.#missing.find(before, []) !== null;
+      if (typeof query === "string" && followsGap && !STATEMENT.test(query))
+        throw misuse(`statement ${at + 1} is no SQL. ${WITH_VALUES}`);
       if (typeof query === "string") continue;
       if (!Array.isArray(query) || typeof query[0] !== "string")
-        throw misuse(
-          `statement ${at + 1} is neither a text nor a list that begins with one. A statement with values is a list: [sql, value, …]`,
-        );
+        throw misuse(`statement ${at + 1} is neither a text nor a list that begins with one. ${WITH_VALUES}`);
       const [sql, ...parameters] = query;
       const reason = strayObject(sql, parameters);
       if (reason !== null) throw new HotspareError("HS_WRITE_DENIED", { reason });
@@ -147,5 +153,7 @@ export class WorkerClient implements WorkerPool {
     this.#tellMissing({ place, statement: sql.slice(0, MAX_LETTERS), reason });
   }
 }
+
+const WITH_VALUES = "A statement with values is a list: [sql, value, …]";
 
 const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MISUSE", { reason });

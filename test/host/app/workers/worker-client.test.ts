@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
@@ -27,7 +27,16 @@ it("a worker's call that begins with its statement names the missing first argum
   await expect(client.read(["select ?", 1] as never, "select 2")).rejects.toThrow('pool.read("local", sql)');
   await expect(client.write("delete from t")).rejects.toThrow("pool.write(null, sql)");
   await expect(client.write(["delete from t"] as never, "select 2")).rejects.toThrow("pool.write(null, sql)");
+  for (const first of ["delete from t", "update t set a = 1", "INSERT OR IGNORE INTO t (a)\nVALUES (1)"])
+    await expect(client.write(first, "insert into t values (1)")).rejects.toThrow("pool.write(null, sql)");
   expect(sent).toEqual([]);
+  for (const key of ["delete order 7", "update stock", "insert into cart 7"]) void client.write(key, "delete from t");
+  await vi.waitFor(() => expect(sent).toHaveLength(3));
+});
+
+it("a worker's call whose value stands beside its statement names the missing brackets", async () => {
+  const client = new WorkerClient(parsePoolId("main"), () => undefined);
+  await expect(client.read("local", "select * from t where a = ?", "flat white")).rejects.toThrow("[sql, value, …]");
 });
 
 it("a worker with jobs learns that its application lacks jobTables", async () => {
