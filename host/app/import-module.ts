@@ -3,8 +3,9 @@
  * `export` are ES modules there too, whatever the nearest `package.json` says. A syntax error names file and line.
  */
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
+import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../shared/errors.ts";
 import { withPath } from "../../shared/runtime/application-place.ts";
@@ -30,9 +31,22 @@ export async function importModule(url: string): Promise<Readonly<Record<string,
   try {
     return commonJsExports(await import(url));
   } catch (error) {
+    const meant = meantFile(error);
+    if (meant !== null && error instanceof Error)
+      error.message += `. An import needs the whole name of its file: ${meant}`;
     const place = error instanceof SyntaxError ? placeOf(error) : null;
     throw place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
   }
+}
+
+/** Bundlers guess the ending of a file, and Node.js does not. `null`: the error has another cause. */
+function meantFile(error: unknown): string | null {
+  const { code, url } = Object(error) as { readonly code?: unknown; readonly url?: unknown };
+  const isMissing = code === "ERR_MODULE_NOT_FOUND" || code === "ERR_UNSUPPORTED_DIR_IMPORT";
+  if (!isMissing || typeof url !== "string" || !url.startsWith("file:")) return null;
+  const stem = resolve(fileURLToPath(url)).replace(/\.[jt]s$/, "");
+  const ending = [".ts", ".js", "/index.ts", "/index.js"].find((one) => existsSync(`${stem}${one}`));
+  return ending === undefined ? null : `${basename(stem)}${ending}`;
 }
 
 function hookLoading(): void {

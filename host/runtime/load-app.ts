@@ -17,6 +17,8 @@ import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 const LOAD_MS = 30_000;
 /** An application that changed within this time may still be being copied. */
 const COPYING_MS = 60_000;
+const NO_PLUGIN =
+  "it has no default export that is a function. A server that listens by itself belongs into `run` (--run), not `app`";
 
 /**
  * Loads the application `name`. Packages are searched from `folder`, which is the configuration file's. @throws
@@ -73,7 +75,7 @@ function changedLately(name: string, folder: string, clock: Clock): boolean {
 /** @throws {HotspareError} HS_APP_INVALID if the module is not an application */
 export function checkApp(name: string, found: unknown): LoadedApp {
   const { default: plugin, schema = [], newestLsn, worker } = (found ?? {}) as Partial<AppModule>;
-  if (typeof plugin !== "function") throw invalid(name, "it has no default export that is a function");
+  if (typeof plugin !== "function") throw invalid(name, NO_PLUGIN);
   // Fastify's other form of a plugin, which calls `done`.
   const register =
     plugin.length > 2 && !types.isAsyncFunction(plugin) ? (promisify(plugin) as LoadedApp["register"]) : plugin;

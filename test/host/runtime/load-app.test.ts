@@ -44,6 +44,20 @@ describe("loading an application", () => {
     expect(await loadApp("my-app", folder)).toMatchObject({ name: "my-app", schema: [] });
   });
 
+  it("names the file that an import without its ending means", async () => {
+    file("util.ts", "export const a = 1;");
+    file("lib/index.js", "export const a = 1;");
+    const apps = ["./util", "./util.js", "./lib", "./other"].map((name, at) =>
+      file(`app${at}.ts`, `import { a } from "${name}"; export default () => a;`),
+    );
+    expect(await loadInNode(apps)).toEqual([
+      expect.stringContaining("whole name of its file: util.ts"),
+      expect.stringContaining("whole name of its file: util.ts"),
+      expect.stringContaining("whole name of its file: lib/index.js"),
+      expect.not.stringContaining("whole name"),
+    ]);
+  });
+
   it("finds its worker beside it", async () => {
     const path = file("app.mjs", 'export const worker = new URL("./w.mjs", import.meta.url); export default () => {};');
     expect((await loadApp(path, folder)).worker).toBe(join(folder, "w.mjs"));
