@@ -11,6 +11,8 @@ import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 const BESIDE = /-(wal|shm|journal)$/;
 const MAGIC = "SQLite format 3\0";
 const LISTENS = "0A";
+/** Any address, or 127.0.0.1 in either order of bytes, also within IPv6. */
+const REACHED = /^0+$|(?:0100007F|7F000001)$/;
 const MAX_PROCESSES = 1000;
 const MORE_NAMES = 2;
 
@@ -21,12 +23,16 @@ export function problemOfPort({
   isForeign,
 }: Pick<ProgramProcess, "pid" | "port" | "isForeign">): string | null {
   const sockets = new Set(openFilesOf(pid).map((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1]));
-  const found = ["tcp", "tcp6"].flatMap((table) =>
+  const listeners = ["tcp", "tcp6"].flatMap((table) =>
     linesIn(`/proc/net/${table}`).flatMap((line) => {
       const [, address = "", , state, , , , , , inode] = line.trim().split(/\s+/);
-      return state === LISTENS && sockets.has(inode) ? [Number.parseInt(address.split(":")[1] ?? "", 16)] : [];
+      const [ip = "", hex = ""] = address.split(":");
+      return state === LISTENS && sockets.has(inode) ? [{ ip, port: Number.parseInt(hex, 16) }] : [];
     }),
   );
+  const found = listeners.map((one) => one.port);
+  if (found.includes(port) && !listeners.some((one) => one.port === port && REACHED.test(one.ip)))
+    return `the program listens on $PORT (${port}), but not at 127.0.0.1, where its host calls it. Let it listen at 127.0.0.1, because localhost may mean ::1`;
   if (isForeign && found.includes(port))
     return `the program listens on $PORT (${port}), but does not answer HTTP. For example, php-fpm needs nginx in front of it`;
   if (found.length === 0 || found.includes(port)) return null;

@@ -76,7 +76,7 @@ export class ProgramProcess {
     for (const stream of [child.stdout, child.stderr]) this.#readLines(stream);
     this.ended = new Promise((resolve) => {
       child.on("error", (error) => resolve(`the program cannot start: ${error.message}`));
-      child.on("exit", (code, signal) => resolve(endText(code, signal)));
+      child.on("exit", (code, signal) => resolve(endText(code, signal, command)));
     });
   }
 
@@ -140,9 +140,12 @@ export async function hasProgramOn(data: string): Promise<boolean> {
   return code === 0;
 }
 
-function endText(code: number | null, signal: string | null): string {
+function endText(code: number | null, signal: string | null, command: string): string {
   if (signal !== null) return `the program ended with signal ${signal}`;
-  const meaning = code === 0 ? ". It must stay in the foreground" : code === KILLED ? KILLED_MEANING : "";
+  const plugin = /\bnode \S*\bapp\.[cm]?[jt]s\b/.test(command)
+    ? ". A plugin belongs into `app` (--app), not `run`"
+    : "";
+  const meaning = code === 0 ? `. It must stay in the foreground${plugin}` : code === KILLED ? KILLED_MEANING : "";
   return `the program ended with exit code ${code}${meaning}`;
 }
 

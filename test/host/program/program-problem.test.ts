@@ -44,6 +44,15 @@ async function start(server = SERVER): Promise<{ readonly pid: number; readonly 
   return { pid: program.pid ?? 0, port: Number(port) };
 }
 
+test.runIf(process.platform === "linux").each([
+  ["127.0.0.1", null],
+  ["0.0.0.0", null],
+  ["127.0.0.2", expect.stringContaining("not at 127.0.0.1")],
+])("a program that listens at %s is told if its host cannot reach it", async (address, problem) => {
+  const started = await start(SERVER.replace("listen(0,", `listen(0, "${address}",`));
+  expect(problemOfPort({ ...started, isForeign: false })).toEqual(problem);
+});
+
 test.runIf(process.platform === "linux")(
   "the problem of a program that listens on another port, or keeps its data elsewhere, is named",
   async () => {
