@@ -9,7 +9,7 @@ import type { Clock } from "../../shared/clock.ts";
 import { withTimeout } from "../../shared/deadline.ts";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import type { Sha256 } from "../../shared/ids.ts";
-import { nearestPlace, traceCall, type CallTrace } from "../../shared/runtime/application-place.ts";
+import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../shared/runtime/application-place.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import type { Files } from "./files.ts";
 import type { Consistency, PoolAccess, PoolEvent, Written } from "../commit/pool-access.ts";
@@ -20,6 +20,7 @@ import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
 import type { CheckedDbs, DbUse } from "./calls/checked-dbs.ts";
+import type { SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
 /** Request hash of a key that is given as text: such a key has only one request. */
@@ -76,8 +77,18 @@ export class AppPool implements Pool {
     nameOrRun: string | WriteRun<T>,
     namedRun?: WriteRun<T>,
   ): Promise<WriteResult<T>> {
+    if (this.#watch === null) return this.#write(from, nameOrRun, namedRun);
+    const { slips } = this.#watch;
+    const trace = traceCall(WRITE);
     const run = (): Promise<WriteResult<T>> => this.#write(from, nameOrRun, namedRun);
-    return this.#watch === null ? run() : this.#track("pool.write", from, run, traceCall(WRITE));
+    const request = typeof from === "string" ? (PoolCalls.present?.request ?? null) : null;
+    if (typeof from !== "string" || request === null) return this.#track("pool.write", from, run, trace);
+    const runWithKey = async (): Promise<WriteResult<T>> => {
+      const written = await run();
+      if (written.replayed) slips.replayed(from, placeOfCall(trace, null), request);
+      return written;
+    };
+    return this.#track("pool.write", from, runWithKey, trace);
   }
 
   read<T>(from: FastifyRequest | "linearizable" | "local", run: ReadRun<T>): Promise<T> {
@@ -309,6 +320,7 @@ interface ApplicationWatch {
   readonly background: PoolCalls;
   readonly reads: TraceBudget;
   readonly databases: CheckedDbs;
+  readonly slips: SlipLog;
 }
 
 /**

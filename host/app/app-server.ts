@@ -81,7 +81,7 @@ export class AppServer {
     const slips = new SlipLog(options.log);
     const background = new PoolCalls({ tell: (slip) => slips.failed(slip, null), isOver: () => true });
     const { clock, settings = standardAppSettings } = options;
-    const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips), clock };
+    const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips), slips, clock };
     const pool = new AppPool(options.access, options.log, options.files ?? null, watch);
     installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
     // A write runs in its batch, which another request may have begun.

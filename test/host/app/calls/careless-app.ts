@@ -46,6 +46,8 @@ export default (async (app, { pool }) => {
     void pool.write(request, bad).then((written) => reply.send(written));
   });
   app.post("/swapped", (request) => pool.write("add", request as never, add("swapped")));
+  app.post("/name-alone", () => pool.write("add-item", () => 1));
+  app.post("/computed-key", (request) => pool.write(`order ${request.url}`, () => 1));
   app.post("/two-functions", (request) => pool.write(request, add("swapped") as never, add("second")));
   app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {

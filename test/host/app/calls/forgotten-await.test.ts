@@ -79,6 +79,14 @@ it.each([
   expect(await names()).not.toContain("swapped");
 });
 
+it("the log names a write whose key never changes, and not one that computes its key", async () => {
+  for (const path of ["/computed-key", "/computed-key", "/name-alone", "/name-alone"])
+    expect(await post(path)).toBe("200");
+  const told = (): readonly Line[] => logged.filter(({ msg }) => msg.startsWith("a request wrote nothing"));
+  await until(() => told().length > 0);
+  expect(told().map(({ place }) => place)).toEqual([expect.stringContaining(placeOf("/name-alone", "pool.write"))]);
+});
+
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(
   "a failed write without `await` makes its request fail: %s",
   async (path) => {
