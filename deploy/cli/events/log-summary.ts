@@ -5,6 +5,7 @@
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
+  KEY_CONSTANT,
   SLIP_FAILED,
   SLIP_INSIDE,
   SLIP_UNUSED,
@@ -29,6 +30,8 @@ export interface LogSummary {
   readonly follows?: string;
   /** The host that a proxy has found down, or has heard again. */
   readonly verdict?: string;
+  /** Proxies also report it of a planned handover. */
+  readonly isOfHandover?: true;
   /** The epoch of a pool in the line. A repeated or older epoch is not shown. */
   readonly epoch?: { readonly of: string; readonly number: number };
   /** Only one node reports it, so the same text again is another event. */
@@ -46,6 +49,9 @@ const WARN = 40;
 /** The line that a node prints beside its log if it cannot start. */
 const ERROR_LINE = /^hotspare: (?!internal error)/;
 
+/** Also a line of the log that a kill has cut off. */
+const NOT_PRINTED = /^(?:hotspare: |\{"level":|\(node:\d+\) Experimental|\(Use `node --trace)/;
+
 /** Returns `null` if the line is not relevant. */
 export function summarizeLine(line: string, node: string): LogSummary | null {
   const fields = line.startsWith("{") ? parseJson(line) : null;
@@ -61,6 +67,13 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
   return trouble(`${node}: ${text(msg)}${because(fields)}`);
 }
 
+/** Returns what the application or the server has printed; `null`: the line is one of Hotspare or of Node.js. */
+export function printedText(line: string): string | null {
+  const fields = line.startsWith("{") ? parseJson(line) : null;
+  if (isFields(fields) && typeof fields["level"] === "number") return fields["program"] ? text(fields["msg"]) : null;
+  return line.trim() === "" || NOT_PRINTED.test(line) ? null : text(line);
+}
+
 /** Returns `null` if the proxy's event is not relevant, and `undefined` if this version does not know it. */
 export function summarizeEvent(event: Fields): LogSummary | null | undefined {
   const { type, host, pool, epoch, phases, writes } = event;
@@ -74,6 +87,7 @@ export function summarizeEvent(event: Fields): LogSummary | null | undefined {
       kind: tone === "bad" || tone === "warn" ? "trouble" : "news",
       text: safeText(sentence),
       ...(type === "served" && { epoch: { of: `served ${text(pool)}`, number: Number(epoch) } }),
+      ...((type === "served" || (type === "pool" && event["state"] === "waiting")) && { isOfHandover: true }),
       ...(type === "verdict" && { verdict: text(host) }),
       ...(type === "vault" && { lasting: { of: `vault ${text(host)}`, over: writes === true } }),
     };
@@ -154,6 +168,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       ),
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
+    [KEY_CONSTANT]: (fields) => mistake(`${text(fields["request"])} wrote nothing`, fields),
     [VALUES_MISSING]: (fields) =>
       mistake(`SQLite took NULL for missing values of \`${text(fields["statement"])}\``, fields),
   } satisfies Readonly<Record<string, Sentence>>),

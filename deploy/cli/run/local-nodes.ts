@@ -13,7 +13,7 @@ import { AppRenewal } from "./watch/app-renewal.ts";
 import type { Successors } from "./watch/find-successors.ts";
 import { lastPrimary } from "./last-primary.ts";
 import { LocalNode, type NodeEnd } from "./local-node.ts";
-import { summarizeLine, type LogSummary } from "../events/log-summary.ts";
+import { printedText, summarizeLine, type LogSummary } from "../events/log-summary.ts";
 import { ShownNews } from "./shown-news.ts";
 
 export interface LocalNodesOptions {
@@ -164,6 +164,7 @@ export class LocalNodes {
           this.#startOthers();
         }
         if (news) this.#tell(news, node);
+        else if (kind === "host" && this.#options.isWatched) this.#showPrint(line, node);
       },
       ended: (end) => this.#noteEnd(node, end),
     });
@@ -182,9 +183,15 @@ export class LocalNodes {
     this.#options.failed(new HotspareError("HS_NODE_ENDED", { node: node.id, reason: `it ${how}`, file: node.log }));
   }
 
+  #showPrint(line: string, node: LocalNode): void {
+    const printed = printedText(line);
+    const text = printed === null ? null : this.#shown.printOf(`${node.id} | ${printed}`);
+    if (text !== null) this.#options.onSummary({ kind: "news", text }, node);
+  }
+
   #tell(news: LogSummary, node: LocalNode): void {
     // That a host is away while it starts with new code is no trouble.
-    if (this.#hosts.some(({ id, isRenewed }) => id === news.verdict && isRenewed)) return;
+    if (this.#hosts.some(({ id, isRenewed }) => isRenewed && (id === news.verdict || news.isOfHandover))) return;
     const text = this.#shown.textOf(news);
     if (text !== null) this.#options.onSummary({ ...news, text }, node);
   }

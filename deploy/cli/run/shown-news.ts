@@ -6,6 +6,8 @@ import type { LogSummary } from "../events/log-summary.ts";
 const SAME_MS = 5000;
 /** Each failure of the application is an event of its own. This many with the same cause are shown in that time. */
 const MOST_SINGLE = 5;
+/** So many lines that the application prints are shown in that time. The logs have all. */
+const MOST_PRINTS = 200;
 
 interface Shown {
   readonly sinceMs: number;
@@ -22,6 +24,7 @@ export class ShownNews {
   readonly #epochs = new Map<string, number>();
   /** Troubles that were shown and last. */
   readonly #lasting = new Set<string>();
+  #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -37,6 +40,15 @@ export class ShownNews {
       return epoch.number > shown ? text : null;
     }
     return this.#textAgain(text, cause, isSingle ? MOST_SINGLE : 1);
+  }
+
+  /** The same for a line that the application has printed. */
+  printOf(text: string): string | null {
+    const nowMs = this.#clock.monotonicMs();
+    if (nowMs - this.#prints.sinceMs > SAME_MS) this.#prints = { sinceMs: nowMs, count: 0 };
+    this.#prints.count += 1;
+    if (this.#prints.count <= MOST_PRINTS) return text;
+    return this.#prints.count === MOST_PRINTS + 1 ? "the application prints more: see the logs of the hosts" : null;
   }
 
   #textAgain(text: string, cause: string, most: number): string | null {

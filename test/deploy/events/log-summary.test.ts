@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { SLIP_FAILED, SLIP_UNUSED, SLIP_WAITED, VALUES_MISSING } from "../../../host/app/calls/slip-log.ts";
-import { summarizeLine } from "../../../deploy/cli/events/log-summary.ts";
+import { printedText, summarizeLine } from "../../../deploy/cli/events/log-summary.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 
 const line = (fields: object): string =>
@@ -254,4 +254,14 @@ test("the summary of a log line leaves out fields of a wrong type", () => {
   expect(summarizeLine(line({ msg: "serving", epoch: null, reason: {}, phasesMs: 7 }), "host-b")).toMatchObject({
     kind: "serving",
   });
+});
+
+test.each([
+  ["{ a: 1 }", "{ a: 1 }"],
+  ['{"a":1}', '{"a":1}'],
+  [line({ program: true, msg: "TypeError: x" }), "TypeError: x"],
+  [line({ msg: "the host listens" }), null],
+  ['{"level":50,"msg":"ala', null],
+])("the line %s of a host's log is printed as %s", (text, printed) => {
+  expect(printedText(text)).toBe(printed);
 });

@@ -35,3 +35,12 @@ it("up shows the same event from several nodes once", async () => {
   await clock.pass(6000);
   expect(shown.textOf(down)).toBe(down.text);
 });
+
+it("up leaves a flood of prints to the logs, and says so once", async () => {
+  const clock = new HandClock();
+  const shown = new ShownNews(clock);
+  const lines = Array.from({ length: 300 }, () => shown.printOf("tick")).filter((text) => text !== null);
+  expect(lines.slice(199)).toEqual(["tick", expect.stringContaining("see the logs")]);
+  await clock.pass(6000);
+  expect(shown.printOf("tick")).toBe("tick");
+});

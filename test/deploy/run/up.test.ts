@@ -221,9 +221,10 @@ test("up --watch starts changed code without a failed request, and names the lin
       return found === text;
     });
   await answersWith("one");
-  write('"two"');
+  write('(console.log("I am here"), "two")');
   await answersWith("two");
-  expect(up.says(/host-. is down: it refuses/)).toBe(false);
+  await until(() => up.says(/host-. \| I am here/));
+  expect(up.says(/host-. is down: it refuses|is not served|sign of trouble/)).toBe(false);
   write('"three');
   await until(async () => {
     await answersWith("two");
