@@ -15,6 +15,7 @@ import type { PoolAccess } from "../commit/pool-access.ts";
 import type { PrimaryTask } from "../replica/primary-task.ts";
 import { AnswerGate } from "./answer-gate.ts";
 import { DeletedFiles } from "./data/deleted-files.ts";
+import { claimFolder, type FolderUse } from "./data/folder-claim.ts";
 import { EarlyProgram, type StartedProgram } from "./early-program.ts";
 import { folderScanner } from "./folder-scanner.ts";
 import { LoadedProgram } from "./loaded-program.ts";
@@ -38,15 +39,13 @@ import type { StoredAnswer } from "./tables/stored-answers.ts";
 import { untilAnswers } from "./process/until-answers.ts";
 import { watchFolder } from "./watch-folder.ts";
 
-export interface ProgramRunnerOptions {
+export interface ProgramRunnerOptions extends FolderUse {
   readonly access: PoolAccess;
   /** For large files of the program. */
   readonly files: Pick<PoolFiles, "store" | "refer" | "read">;
   /** This host. */
   readonly host: NodeId;
   readonly command: string;
-  /** Folder with the program's data on this machine. */
-  readonly data: string;
   /** Folder in which its data is kept ready for a takeover. */
   readonly folder: string;
   /** Another text in each process of this host. */
@@ -76,6 +75,7 @@ export class ProgramRunner implements PrimaryTask {
   readonly #options: ProgramRunnerOptions;
   readonly #published: PublishedFolder;
   readonly #left: LeftFolder;
+  readonly #endClaim: () => void;
   #health: ProgramHealth;
   /** On a standby, with `start: early`. */
   #early: EarlyProgram | null = null;
@@ -106,6 +106,7 @@ export class ProgramRunner implements PrimaryTask {
     const { access, folder, data, files } = options;
     this.#published = new PublishedFolder(folder, { files, folders: [data, join(folder, "early")] });
     this.#left = new LeftFolder(join(folder, "left"), data);
+    this.#endClaim = claimFolder(options);
     this.#allFailures = new ProgramFailures(options.clock);
     this.#health = new ProgramHealth({ ...options, failures: this.#allFailures });
     this.#starts = new KnownStarts(options);
@@ -135,6 +136,7 @@ export class ProgramRunner implements PrimaryTask {
     this.#end();
     await this.#ended;
     await Promise.all([this.#early?.stop(), this.#loaded?.stop()]);
+    this.#endClaim();
   }
 
   /** The program, as soon as it answers; `null`: another host runs it, or will in a moment. */

@@ -295,6 +295,7 @@ function runnerOf(
     host: own.id,
     command,
     data,
+    file,
     folder: folder.programFolder,
     name: `${own.id}-${bootId}`,
     env: { ...env, ...folderVariable(file), ...(copyOf !== null && { [COPY_VARIABLE]: copyOf }) },

@@ -139,6 +139,6 @@ test("backup adopt refuses the folder in which the original runs its server, and
   await until(async () => (await nodes.output("status")).includes("complete until"));
   const config = join(nodes.folder, "trial", "hotspare.yaml");
   const args = [MAIN, "backup", "adopt", backups, "--yes", "--no-start", "--config", config];
-  expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/runs the server of pool main/);
+  expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/in use by a host of another cluster/);
   expect(existsSync(config)).toBe(false);
 });

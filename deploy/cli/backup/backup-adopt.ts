@@ -10,12 +10,12 @@ import { parseConfigText } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { readConfigCopy } from "../../../host/backup/config-copy.ts";
 import type { BackupPlace } from "../../../host/backup/open-place.ts";
-import { hasProgramOn } from "../../../host/program/process/program-process.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
 import { poolFolder } from "../../../shared/vault/layout.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
+import { refuseClaimedData } from "../run/server-data-lock.ts";
 import { readPort } from "../init/read-port.ts";
 import { initCluster } from "../init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluster.ts";
@@ -68,7 +68,8 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     const pools = asCopyOf(original, withPoolsOf(old, localClusterText(ports)));
     const template = hadVaultKey(old) ? withVaultKey(pools, place.key) : pools;
     const adopted = parseConfigText(template, file, context.env);
-    await refuseUsedData(adopted);
+    // A pool keeps the path of its `data`, so writes to the copy would reach the original.
+    refuseClaimedData(adopted, "adopt the backup on another machine");
     for (const { id, run: server } of adopted.pools)
       if (server !== null)
         print(`pool ${id} runs: ${server}\nIts files have to be there. HOTSPARE_FOLDER is ${dirname(file)}`);
@@ -91,15 +92,6 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
   const [code] = await once(up, "exit").finally(signals.end);
   if (code !== 0)
     throw new HotspareError("HS_NODE_ENDED", { node: "hotspare up", reason: `it ended with ${code}`, file });
-}
-
-/** A pool keeps the path of its `data`, so writes to the copy would reach the original. @throws {HotspareError} HS_DATA_LOCKED */
-async function refuseUsedData({ pools }: Config): Promise<void> {
-  for (const { id, data } of pools) {
-    if (data === null || !(await hasProgramOn(data))) continue;
-    const message = `A host of another cluster runs the server of pool ${id} in ${data}, which the new cluster would use, too. Adopt the backup on another machine`;
-    throw new HotspareError("HS_DATA_LOCKED", { directory: data }, { message });
-  }
 }
 
 /** The key burns with the site, so it comes from where the operator has stored it. */

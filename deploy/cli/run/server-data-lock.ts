@@ -7,9 +7,10 @@
  */
 import { createHash } from "node:crypto";
 import { existsSync, lstatSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir, userInfo } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lockDataFolder, type Unlock } from "../../../host/platform/data-lock.ts";
+import { otherClusterOn } from "../../../host/program/data/folder-claim.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { nearestExistingFolder } from "../../../shared/vault/mount.ts";
@@ -25,6 +26,22 @@ const HOLDER = "cluster";
  * @throws {HotspareError} HS_DATA_LOCKED with the cluster that uses them
  */
 export function lockServerData({ file, pools }: Pick<Config, "file" | "pools">, advice: string): void {
+  lockForUser({ file, pools }, advice);
+  refuseClaimedData({ file, pools }, advice);
+}
+
+/** Finds hosts that no `up` of this user has started, too. @throws {HotspareError} HS_DATA_LOCKED */
+export function refuseClaimedData({ file, pools }: Pick<Config, "file" | "pools">, advice: string): void {
+  for (const data of pools.flatMap((pool) => pool.data ?? [])) {
+    const pid = otherClusterOn({ data, file });
+    if (pid === null) continue;
+    const message = `The server's data in ${data} is in use by a host of another cluster (process ${pid}). Leave it alone, and ${advice}`;
+    throw new HotspareError("HS_DATA_LOCKED", { directory: data }, { message });
+  }
+}
+
+/** An `up` has these locks before its hosts begin. */
+function lockForUser({ file, pools }: Pick<Config, "file" | "pools">, advice: string): void {
   const locks = ownFolder();
   if (locks === null) return;
   for (const data of pools.flatMap((pool) => pool.data ?? [])) {
@@ -52,7 +69,8 @@ const readHolder = (lock: string): string | null =>
 
 /** `null`: somebody else has made the folder, and could lead the files in it to any place. */
 function ownFolder(): string | null {
-  const { uid } = userInfo();
+  // `userInfo` fails for a user without a name, as in a container.
+  const uid = process.getuid?.() ?? 0;
   const folder = join(tmpdir(), `hotspare-${uid}`);
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });

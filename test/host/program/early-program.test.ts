@@ -93,6 +93,7 @@ function start({ isAlone = true, does = "", changed = [] as string[] } = {}): Ea
     data,
     folder: join(root, "program"),
     name: `test-${process.pid}`,
+    file: "hotspare.yaml",
     env: {},
     unsetEnv: [],
     start: "early" as const,

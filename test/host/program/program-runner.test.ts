@@ -128,6 +128,7 @@ function start(
     command: `exec '${process.execPath}' -e '${program}'`,
     data: join(root, "data"),
     folder: join(root, "program"),
+    file: join(root, "hotspare.yaml"),
     name: `test-${process.pid}`,
     env: {},
     unsetEnv: [],

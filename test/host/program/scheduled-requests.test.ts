@@ -47,6 +47,7 @@ beforeEach(async () => {
     command: `echo $$ > $DATA/../server.pid; exec node ${SERVER}`,
     data: join(folder, "data"),
     folder: join(folder, "ready"),
+    file: join(folder, "hotspare.yaml"),
     name: "test",
     host: parseNodeId("host-a"),
     env: { HOTSPARE_SCHEDULE_SECRET: SECRET },
