@@ -59,7 +59,9 @@ function requireValues(command: Command, args: readonly string[]): void {
  */
 export function reportFailure(thrown: unknown, args: readonly string[], context: CommandContext): number {
   const error =
-    thrown instanceof CommanderError ? usageError(thrown, args) : (deniedFile(thrown) ?? named(thrown, args));
+    thrown instanceof CommanderError
+      ? usageError(thrown, args)
+      : (crashOf(thrown, args) ?? deniedFile(thrown) ?? thrown);
   const known = isHotspareError(error);
   const code = known ? error.code : "HS_INTERNAL";
   const message = oneLine(reasonOf(error));
@@ -79,9 +81,9 @@ function deniedFile(thrown: unknown): HotspareError | null {
 }
 
 /** A host runs the code of an application, whose errors are no fault of Hotspare. */
-function named(thrown: unknown, args: readonly string[]): unknown {
+function crashOf(thrown: unknown, args: readonly string[]): HotspareError | null {
   const place = commandNameIn(args) === "host" ? placeOfCrash(thrown) : null;
-  if (place === null) return thrown;
+  if (place === null) return null;
   const crashed = new HotspareError("HS_APP_CRASHED", { place, reason: reasonOf(thrown) }, { cause: thrown });
   if (thrown instanceof Error && thrown.stack !== undefined) crashed.stack = thrown.stack;
   return crashed;

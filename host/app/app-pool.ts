@@ -81,11 +81,11 @@ export class AppPool implements Pool {
     const { slips } = this.#watch;
     const trace = traceCall(WRITE);
     const run = (): Promise<WriteResult<T>> => this.#write(from, nameOrRun, namedRun);
-    const request = typeof from === "string" ? (PoolCalls.present?.request ?? null) : null;
-    if (typeof from !== "string" || request === null) return this.#track("pool.write", from, run, trace);
+    if (typeof from !== "string") return this.#track("pool.write", from, run, trace);
+    const request = PoolCalls.present?.request ?? null;
     const runWithKey = async (): Promise<WriteResult<T>> => {
       const written = await run();
-      if (written.replayed) slips.replayed(from, placeOfCall(trace, null), request);
+      slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), request);
       return written;
     };
     return this.#track("pool.write", from, runWithKey, trace);

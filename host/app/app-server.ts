@@ -13,7 +13,7 @@ import Fastify, {
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError, reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
-import { placeOfCall, traceCall } from "../../shared/runtime/application-place.ts";
+import { blameApplication, placeOfCall, traceCall } from "../../shared/runtime/application-place.ts";
 import { problemOf, PROBLEM_TYPE } from "../../shared/wire/problem.ts";
 import {
   EPOCH_HEADER,
@@ -69,6 +69,9 @@ const MAX_PARAM_LENGTH = 4096;
 /** Maximum size of an unread body that is read to its end, so that its connection can be used again. */
 const MAX_UNREAD_BYTES = 64 * 1024;
 
+/** Applications that are a part of Hotspare. */
+const OWN_APPS: ReadonlySet<string> = new Set(["spaces", "run"]);
+
 export class AppServer {
   readonly pool: PoolId;
   readonly unrepeatable: UnrepeatableRequests;
@@ -86,6 +89,7 @@ export class AppServer {
     installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
+    if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
     let isLoading = true;
     warnOfListening(server.fastify, options.log, () => isLoading);
     const contexts: FastifyInstance[] = [];

@@ -8,6 +8,7 @@
  * If the machine fails (disk full, I/O error), no write of the batch may be answered.
  */
 import { assert, HotspareError, unreachable } from "../../shared/errors.ts";
+import { jsonText } from "./json-text.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
 import type { Operation } from "../../shared/formats/journal/record.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
@@ -318,7 +319,7 @@ function serialise(value: unknown, boundBytes: number): string {
 
 function jsonOf(value: unknown): string | undefined {
   try {
-    return JSON.stringify(value);
+    return jsonText(value);
   } catch (error) {
     // Only now: a replacer makes every result slower.
     if (error instanceof TypeError) JSON.stringify(value, refuseBigint);

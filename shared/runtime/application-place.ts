@@ -29,7 +29,29 @@ export function placeInApplication(error: unknown): string | null {
 export function placeOfCrash(error: unknown): string | null {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   if (code === "ERR_SQLITE_ERROR" || code === "HS_WRITE_MISUSE") return nearestPlace(error);
-  return code.startsWith("HS_") ? null : placeInApplication(error);
+  if (code.startsWith("HS_")) return null;
+  // Hotspare throws only objects.
+  if (typeof error !== "object" || error === null) return UNTOLD;
+  return placeInApplication(error) ?? (ORIGIN in error && !placesOf(error).some(isOwn) ? String(error[ORIGIN]) : null);
+}
+
+/** A property, so that it reaches another thread with the error. */
+const ORIGIN = "hotspareOrigin";
+const UNTOLD = "a line that Node.js does not name";
+let isBlaming = false;
+
+/**
+ * From now on the application is blamed for crashes whose stacks name nobody, such as those of `fetch` or of a stream.
+ * @param request returns method and path of the request to which the present code belongs.
+ */
+export function blameApplication(request: () => string | null): void {
+  if (isBlaming) return;
+  isBlaming = true;
+  process.on("uncaughtExceptionMonitor", (error: unknown) => {
+    const line = request();
+    const origin = line === null ? UNTOLD : `${UNTOLD}, begun by ${line}`;
+    if (typeof error === "object" && error !== null) Reflect.set(error, ORIGIN, origin);
+  });
 }
 
 /** Which call of the application has failed with an error. */

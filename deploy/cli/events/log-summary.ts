@@ -5,7 +5,7 @@
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
-  KEY_CONSTANT,
+  KEY_DOUBTFUL,
   SLIP_FAILED,
   SLIP_INSIDE,
   SLIP_UNUSED,
@@ -168,7 +168,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       ),
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
-    [KEY_CONSTANT]: (fields) => mistake(`${text(fields["request"])} wrote nothing`, fields),
+    [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>
       mistake(`SQLite took NULL for missing values of \`${text(fields["statement"])}\``, fields),
   } satisfies Readonly<Record<string, Sentence>>),

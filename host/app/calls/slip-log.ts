@@ -1,16 +1,16 @@
 /** Tells operators where an application forgot an `await`, or made another mistake that is no error. */
-import { readFileSync } from "node:fs";
 import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
 import { nearestPlace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
+import { DoubtfulKeys } from "./doubtful-keys.ts";
 import type { Slip } from "./pool-calls.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
-export const KEY_CONSTANT = "a request wrote nothing, because the key of its write never changes";
+export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -19,6 +19,7 @@ const MAX_PLACES = 1000;
 const MAX_LETTERS = 200;
 
 export class SlipLog {
+  readonly keys = new DoubtfulKeys((found) => this.#log.warn(found, KEY_DOUBTFUL));
   readonly #log: Pick<Log, "error" | "warn">;
   readonly #places = new Set<string>();
 
@@ -54,16 +55,6 @@ export class SlipLog {
     this.#log.warn({ place, statement: statement.slice(0, MAX_LETTERS), reason: missing }, VALUES_MISSING);
   }
 
-  /**
-   * The write of a request was a replay of an earlier one with this key. An application means that if it computes the key. If
-   * its code quotes the key, it has probably taken it for the name of the write.
-   */
-  replayed(key: string, place: string | null, request: string): void {
-    if (place === null || !this.#isNew(place, KEY_CONSTANT) || !isQuoted(key, place)) return;
-    const reason = `"${key}" is a key, so each request gets the result of the first. For a name: pool.write(request, "${key}", …)`;
-    this.#log.warn({ place, request, reason }, KEY_CONSTANT);
-  }
-
   #isNew(place: string | null, what = ""): boolean {
     const key = `${place} ${what}`;
     if (place === null || this.#places.has(key) || this.#places.size >= MAX_PLACES) return false;
@@ -74,12 +65,3 @@ export class SlipLog {
 
 const fieldsOf = (request: FastifyRequest | null): object =>
   request === null ? {} : { method: request.method, path: request.url, requestId: request.headers[REQUEST_HEADER] };
-
-function isQuoted(text: string, place: string): boolean {
-  try {
-    const source = readFileSync(place.replace(/(?::\d+)+$/, ""), "utf8");
-    return ['"', "'", "`"].some((quote) => source.includes(`${quote}${text}${quote}`));
-  } catch {
-    return false;
-  }
-}

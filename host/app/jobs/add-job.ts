@@ -1,5 +1,6 @@
 /** Adds a job in the commit that needs it, so that it exists exactly if the commit does. */
 import { parseDuration } from "../../../shared/config/settings/duration.ts";
+import { jsonText } from "../../store/json-text.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import type { Query } from "../app-worker.ts";
 import type { Commit } from "../../store/store.ts";
@@ -138,7 +139,7 @@ const newMark = (db: Db): string => String(db.prepare("select lower(hex(randombl
 function textOf(name: string, data: unknown): string {
   let text: string | undefined;
   try {
-    text = JSON.stringify(data ?? null) as string | undefined;
+    text = jsonText(data ?? null);
   } catch (error) {
     throw wrongJob(name, `JSON cannot hold its data: ${reasonOf(error).split("\n")[0]}`);
   }

@@ -1,5 +1,6 @@
 /** One attempt of a job: its time limit, its steps, and its end. */
 import type { Clock } from "../../../shared/clock.ts";
+import { jsonText } from "../../store/json-text.ts";
 import type { HotspareError } from "../../../shared/errors.ts";
 import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
@@ -179,7 +180,7 @@ export class JobRun {
     if (known === undefined) throw this.#wrong(`step ${title} was called, but ${LOST}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await work()) ?? null;
-    const text = JSON.stringify(result) as string | undefined;
+    const text = jsonText(result);
     if (text === undefined) throw this.#wrong(`step ${title} returned a ${typeof result}, which JSON cannot hold`);
     if (text.length > MAX_RESULT_LETTERS)
       throw this.#wrong(

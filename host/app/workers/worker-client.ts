@@ -12,11 +12,12 @@ import {
   type WorkerCall,
   type WorkerRequest,
 } from "./worker-messages.ts";
-import { placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
+import { DoubtfulKeys } from "../calls/doubtful-keys.ts";
+import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Row } from "../../store/sqlite/db.ts";
-import type { MissingValuesNotice } from "./worker-notices.ts";
+import type { WorkerNotice } from "./worker-notices.ts";
 
 /** Maximum number of calls that the host has at a time; further ones wait here. */
 const MAX_CALLS = 64;
@@ -40,7 +41,8 @@ export class WorkerClient implements WorkerPool {
   /** Statements that lack values, and were checked before they were sent. */
   readonly #early = new Set<string>();
   #looks = 0;
-  readonly #tellMissing: (notice: MissingValuesNotice) => void;
+  readonly #warn: (notice: WorkerNotice) => void;
+  readonly #keys = new DoubtfulKeys((found) => this.#warn({ type: "key", ...found }));
   readonly #turns = new Semaphore(MAX_CALLS);
   /** The loop that waits for the next change. */
   #asking: PromiseWithResolvers<IteratorResult<Change, undefined>> | null = null;
@@ -48,10 +50,10 @@ export class WorkerClient implements WorkerPool {
   constructor(
     id: PoolId,
     send: (message: FromAppWorker) => void,
-    tellMissing: (notice: MissingValuesNotice) => void = () => undefined,
+    warn: (notice: WorkerNotice) => void = () => undefined,
   ) {
     this.id = id;
-    this.#tellMissing = tellMissing;
+    this.#warn = warn;
     this.#send = send;
     this.#requests = new ThreadRequests((message) => {
       if (message.type === "request") send(message);
@@ -75,7 +77,11 @@ export class WorkerClient implements WorkerPool {
   async write(key: string | null, ...queries: readonly Query[]): Promise<WorkerWritten> {
     if (Array.isArray(key) || (typeof key === "string" && (queries.length === 0 ? /\s/ : CHANGES_ROWS).test(key)))
       throw misuse("the first argument must be a key or null, as in pool.write(null, sql)");
-    return await this.#call<WorkerWritten>({ type: "write", key, queries });
+    // The line of the application is on the stack only now.
+    const trace = typeof key === "string" ? withLongStacks(() => new Error("write")) : null;
+    const written = await this.#call<WorkerWritten>({ type: "write", key, queries });
+    if (typeof key === "string") this.#keys.written(key, written.replayed, () => nearestPlace(trace));
+    return written;
   }
 
   async reach(lsn: number): Promise<void> {
@@ -150,7 +156,7 @@ export class WorkerClient implements WorkerPool {
     const key = `${place} ${sql}`;
     if (this.#told.has(key)) return;
     this.#told.add(key);
-    this.#tellMissing({ place, statement: sql.slice(0, MAX_LETTERS), reason });
+    this.#warn({ type: "missing", place, statement: sql.slice(0, MAX_LETTERS), reason });
   }
 }
 

@@ -64,7 +64,7 @@ async function run({
   const watchdog = new Worker(threadUrl("./parent-watchdog-thread", import.meta.url), options);
   watchdog.on("message", () => Atomics.store(left, UNANSWERED, 0));
   watchdog.unref();
-  const client = new WorkerClient(pool, send, (notice) => sendNotice({ type: "missing", ...notice }));
+  const client = new WorkerClient(pool, send, sendNotice);
   process.on("message", (message: Exclude<ToAppWorker, { type: "start" }>) => client.hear(message));
   const stopped = new Promise((resolve) => client.signal.addEventListener("abort", resolve));
   const { default: worker } = (await importModule(pathToFileURL(module).href)) as { readonly default?: AppWorker };

@@ -3,6 +3,7 @@
  * of its own, because the main thread may be busy, and an application may print anything.
  */
 import { writeSync } from "node:fs";
+import type { DoubtfulKey } from "../calls/doubtful-keys.ts";
 import type { CurrentJob } from "./current-job.ts";
 
 export type WorkerNotice =
@@ -10,7 +11,8 @@ export type WorkerNotice =
   | ({ readonly type: "job"; readonly reason: string | null } & CurrentJob)
   | ({ readonly type: "failed" } & JobFailure)
   | ({ readonly type: "unknown" } & UnknownJob)
-  | ({ readonly type: "missing" } & MissingValuesNotice);
+  | ({ readonly type: "missing" } & MissingValuesNotice)
+  | ({ readonly type: "key" } & DoubtfulKey);
 
 /** An attempt of a job has failed. */
 export interface JobFailure extends CurrentJob {
@@ -28,7 +30,7 @@ export interface UnknownJob {
 }
 
 /** A statement of a worker or job got too few values. */
-export interface MissingValuesNotice {
+interface MissingValuesNotice {
   /** `null`: the end of a job, which is written later, together with others. */
   readonly place: string | null;
   readonly statement: string;

@@ -1,5 +1,7 @@
 /** Each route forgets an `await` in another way, or only seems to. */
 import { EventEmitter, once } from "node:events";
+import { createReadStream } from "node:fs";
+import { unlink } from "node:fs/promises";
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { fileTables, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
@@ -48,6 +50,12 @@ export default (async (app, { pool }) => {
   app.post("/swapped", (request) => pool.write("add", request as never, add("swapped")));
   app.post("/name-alone", () => pool.write("add-item", () => 1));
   app.post("/computed-key", (request) => pool.write(`order ${request.url}`, () => 1));
+  app.post("/request-id", (request) => pool.write(request.id, () => 1));
+  app.post("/path-key", (request) => pool.write(request.url, () => 1));
+  app.post("/no-header", (request) => pool.write(`ann ${String(request.headers["x-key"])}`, () => 1));
+  app.post("/promise-inside", (request) => pool.write(request, () => ({ token: Promise.resolve("t") })));
+  app.post("/lost-promise", async () => void unlink("/nowhere/old.png"));
+  app.post("/lost-stream", async () => void createReadStream("/nowhere/a.pdf"));
   app.post("/two-functions", (request) => pool.write(request, add("swapped") as never, add("second")));
   app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {

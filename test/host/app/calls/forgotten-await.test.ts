@@ -27,6 +27,8 @@ let host: ChildProcess;
 let address = "";
 
 async function start(): Promise<void> {
+  // The last host has the lock of the folder until it has ended.
+  if (address !== "" && host.exitCode === null) await once(host, "exit");
   const args = [MAIN, "host", "--standalone", "--app", APP, "--data", data, "--listen", "127.0.0.1:0"];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
   host = child;
@@ -79,12 +81,17 @@ it.each([
   expect(await names()).not.toContain("swapped");
 });
 
-it("the log names a write whose key never changes, and not one that computes its key", async () => {
-  for (const path of ["/computed-key", "/computed-key", "/name-alone", "/name-alone"])
-    expect(await post(path)).toBe("200");
-  const told = (): readonly Line[] => logged.filter(({ msg }) => msg.startsWith("a request wrote nothing"));
+it.each([
+  ["/name-alone", "never changes"],
+  ["/request-id", "repeats after a restart"],
+  ["/path-key", "repeats with the path"],
+  ["/no-header", "lacks a value"],
+])("the log names the key of %s once, and not a key that is computed", async (path, why) => {
+  for (const one of ["/computed-key", "/computed-key", path, path, path]) expect(await post(one)).toBe("200");
+  const told = (): readonly Line[] => logged.filter(({ msg }) => msg.endsWith("their key repeats"));
   await until(() => told().length > 0);
-  expect(told().map(({ place }) => place)).toEqual([expect.stringContaining(placeOf("/name-alone", "pool.write"))]);
+  const place = expect.stringContaining(placeOf(path, "pool.write"));
+  expect(told()).toMatchObject([{ place, reason: expect.stringContaining(why) }]);
 });
 
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(
@@ -213,6 +220,7 @@ it.each([
   ["POST", "/async-write", "pool.write", "It must be synchronous: await everything else before the call"],
   ["GET", "/async-read", "pool.read", "It must be synchronous: await everything else before the call"],
   ["POST", "/bigint", "pool.write", "returned a bigint as `total`, which JSON cannot hold. Return String(value)"],
+  ["POST", "/promise-inside", "pool.write", "`token` is a promise. Is an `await` missing?"],
   ["POST", "/put", "pool.files.put", "pool.files.put got a promise. Is an `await` missing?"],
   ["GET", "/file", "pool.files.read", "pool.files.read got a promise. Is an `await` missing?"],
 ])("the log names the line of a mistake in %s %s, and what to do", async (method, path, call, advice) => {
@@ -299,3 +307,14 @@ it("a use of db in a timer that nobody catches is blamed on its line", async () 
   await until(() => errors.some((line) => line.includes("(HS_APP_CRASHED)")));
   expect(errors.join("\n")).toContain(placeOf("/in-a-timer", "db.exec"));
 });
+
+it.each(["/lost-promise", "/lost-stream"])(
+  "a crash without a line is blamed on the application and on %s",
+  async (path) => {
+    await start();
+    errors.splice(0);
+    await post(path).catch(() => undefined);
+    await until(() => errors.some((line) => /\(HS_\w+\)/.test(line)));
+    expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENOENT.*\\(HS_APP_CRASHED\\)`));
+  },
+);

@@ -46,6 +46,7 @@ test.each<readonly [string, unknown, object, string]>([
   ["mail", 1n, {}, "JSON cannot hold its data: Do not know how to serialize a BigInt"],
   ["mail", circle, {}, "JSON cannot hold its data: Converting circular structure"],
   ["mail", run, {}, "its data is a function"],
+  ["mail", { hash: Promise.resolve("x") }, {}, "`hash` is a promise. Is an `await` missing?"],
   ["mail", null, { delay: "10m" }, "found option delay, accepted are key, after, priority"],
   ["mail", null, { after: "soon" }, "after: found soon, expected a duration such as 10m"],
   ["mail", null, { priority: 0.5 }, "priority: found 0.5, expected a whole number"],

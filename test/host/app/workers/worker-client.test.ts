@@ -46,3 +46,19 @@ it("a worker with jobs learns that its application lacks jobTables", async () =>
     "Add jobTables to its schema",
   );
 });
+
+it("a worker warns of a constant key that is replayed twice, and not of the key of a job that is tried again", async () => {
+  const warned: unknown[] = [];
+  const client: WorkerClient = new WorkerClient(
+    parsePoolId("main"),
+    (message) => {
+      const value = { value: [], lsn: 1, replayed: true };
+      if (message.type === "request") client.hear({ type: "done", id: message.id, value });
+    },
+    (notice) => void warned.push(notice),
+  );
+  for (const id of [7, 7, 7]) await client.write(`mail ${id}`, "delete from t");
+  for (let count = 0; count < 3; count += 1) await client.write("save", "delete from t");
+  const place = expect.stringContaining(import.meta.filename);
+  expect(warned).toEqual([{ type: "key", place, reason: expect.stringContaining('"save" never changes') }]);
+});

@@ -1,0 +1,61 @@
+/**
+ * Finds keys of writes that repeat by mistake. A write with a key that was used before does nothing, and its caller gets the
+ * result of the first. These are warnings, because an application may mean it.
+ */
+import { readFileSync } from "node:fs";
+
+/** A write with a doubtful key. */
+export interface DoubtfulKey {
+  readonly place: string | null;
+  readonly reason: string;
+}
+
+/** What JavaScript makes of a missing value or an object in a text, and Fastify's `request.id`. */
+const OF_NOTHING = /\bundefined\b|\[object \w+\]/;
+const REQUEST_ID = /^req-[0-9a-z]+$/;
+const MAX_PLACES = 1000;
+
+export class DoubtfulKeys {
+  readonly #tell: (found: DoubtfulKey) => void;
+  /** By place: the key that was replayed there last; `null`: the place was judged. */
+  readonly #places = new Map<string, string | null>();
+
+  constructor(tell: (found: DoubtfulKey) => void) {
+    this.#tell = tell;
+  }
+
+  /**
+   * Call it after each write with a key.
+   * @param findPlace is called only if there is a doubt, because it takes some time.
+   * @param request method and path; `null`: the write belongs to none.
+   */
+  written(key: string, isReplay: boolean, findPlace: () => string | null, request: string | null = null): void {
+    const flaw = flawOf(key, request);
+    const place = flaw !== null || isReplay ? findPlace() : null;
+    if (place === null || this.#places.get(place) === null || this.#places.size >= MAX_PLACES) return;
+    // A job that is tried again, or a write at each start, has one replay.
+    if (flaw === null && request === null && this.#places.get(place) !== key) return void this.#places.set(place, key);
+    this.#places.set(place, null);
+    const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
+    if (why === null) return;
+    const instead = request === null ? "null, or a key for each piece of work" : "the request, and a name after it";
+    this.#tell({ place, reason: `the key "${key}" ${why}, and a write with a used key does nothing. Pass ${instead}` });
+  }
+}
+
+function flawOf(key: string, request: string | null): string | null {
+  if (OF_NOTHING.test(key)) return "lacks a value";
+  if (request === null) return null;
+  if (REQUEST_ID.test(key)) return "repeats after a restart";
+  return key.startsWith("/") && request.endsWith(` ${key}`) ? "repeats with the path" : null;
+}
+
+/** Whether the file of the place has the text as a constant. */
+function isQuoted(text: string, place: string): boolean {
+  try {
+    const source = readFileSync(place.replace(/(?::\d+)+$/, ""), "utf8");
+    return ['"', "'", "`"].some((quote) => source.includes(`${quote}${text}${quote}`));
+  } catch {
+    return false;
+  }
+}
