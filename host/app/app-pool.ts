@@ -275,10 +275,26 @@ function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> 
   if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
   if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
     throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
-  if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead) return source;
+  if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead)
+    return "truncated" in given ? whole(source, given) : source;
   throw misuse(
     "this stream was read before, as by the parser of its content type. Register a parser that leaves the body alone, or pass the bytes",
   );
+}
+
+/** A parser of forms ends a file at its limit like a complete one, and only marks the stream. */
+async function* whole(
+  source: AsyncIterable<Uint8Array>,
+  mark: { readonly truncated: unknown },
+): AsyncIterable<Uint8Array> {
+  let accepted = 0;
+  for await (const piece of source) {
+    accepted += piece.byteLength;
+    yield piece;
+  }
+  if (mark.truncated !== true) return;
+  const message = `The file is too large. The limit is ${accepted} bytes: the parser of the form sets it, as \`limits.fileSize\``;
+  throw new HotspareError("HS_FILE_TOO_LARGE", { accepted }, { message });
 }
 
 function textKey(text: string, name: string | null): IdempotencyKey {

@@ -140,6 +140,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     "a request failed": (fields) => mistake(`${requestOf(fields)} failed`, fields),
     "a job of the application failed": (fields) => {
       const { job, id, attempt, call } = fields;
+      if (fields["isLate"] === true)
+        return mistake(`job ${text(job)} (${text(id)}) had ended when its call of ${text(call)} failed`, fields);
       const name = `job ${text(job)} (${text(id)}) failed in attempt ${text(attempt)}`;
       return mistake(typeof call === "string" ? `${name}, an \`await\` is missing before ${text(call)}` : name, fields);
     },
@@ -150,6 +152,11 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
+      if (fields["isAwaited"] === true)
+        return mistake(
+          `${requestOf(fields)}: ${text(call)} failed in a function that lacks an \`await\` before it, or a \`catch\``,
+          fields,
+        );
       return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
     [SLIP_INSIDE]: (fields) =>

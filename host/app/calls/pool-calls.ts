@@ -15,6 +15,8 @@ export interface Slip {
   readonly place: string | null;
   /** `null`: it has not failed, or not yet. */
   readonly failure: { readonly error: unknown } | null;
+  /** The call has its `await`, but nobody handles the failure of the function around it. */
+  readonly isAwaited?: boolean;
 }
 
 interface Running {
@@ -145,7 +147,7 @@ export class PoolCalls {
       return await run();
     } catch (error) {
       noteCaller(error, running.trace);
-      noteFailure(promise(), error, this.#ownerOf(running));
+      noteFailure(promise(), error, this.#ownerOf(running, promise()));
       this.#fresh += 1;
       void nextTurn().then(() => (this.#fresh -= 1));
       throw error;
@@ -155,10 +157,10 @@ export class PoolCalls {
     }
   }
 
-  #ownerOf({ call, trace }: Running): FailureOwner {
+  #ownerOf({ call, trace }: Running, own: Promise<unknown>): FailureOwner {
     return {
       unhandled: (promise, error) => {
-        const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error } };
+        const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error }, isAwaited: promise !== own };
         if (this.#options.isOver()) return this.#options.tell(slip);
         this.#slips.set(promise, slip);
         if (this.#slips.size === 1) this.onUnhandled();

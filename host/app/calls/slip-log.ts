@@ -28,8 +28,8 @@ export class SlipLog {
   }
 
   /** `request`: `null` for a timer, a listener or a WebSocket. */
-  failed({ call, place, failure }: Slip, request: FastifyRequest | null): void {
-    this.#log.error({ err: failure?.error, call, place, ...fieldsOf(request) }, SLIP_FAILED);
+  failed({ call, place, failure, isAwaited }: Slip, request: FastifyRequest | null): void {
+    this.#log.error({ err: failure?.error, call, place, isAwaited, ...fieldsOf(request) }, SLIP_FAILED);
   }
 
   /** `request`: method and path; `null`: none. */

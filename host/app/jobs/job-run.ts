@@ -40,6 +40,7 @@ export interface JobRunOptions {
 /** An answer to another host has at most 480 KiB, in which each letter may take two. */
 const MAX_RESULT_LETTERS = 128 * 1024;
 export const LOST = "it was cancelled, or another worker has it";
+const RETURNED = "its function run has returned already. Await what it calls there";
 /** Shorter jobs are not reported as slow. */
 const LONG_MS = 60_000;
 
@@ -133,11 +134,14 @@ export class JobRun {
       await Promise.race([runAsJob(this.claim, async () => await run(job)), stopped]);
       await Promise.race([this.calls.over(), stopped]);
       // Also if the job did not wait for it: what it writes must not get lost.
-      await (this.#end ?? this.#complete([], job.complete));
+      const end = this.#end ?? this.#complete([], job.complete);
+      // Already now: nobody would learn of a call that fails while the end is committed.
+      this.#over ??= RETURNED;
+      await end;
     } finally {
       cancel();
       cancelNote();
-      this.#over ??= "its function run has returned already. Await what it calls there";
+      this.#over ??= RETURNED;
     }
   }
 

@@ -47,6 +47,8 @@ export interface Culprit {
   readonly call: string | null;
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
+  /** The attempt had ended before, and keeps its outcome. */
+  readonly isLate?: true;
 }
 
 export interface JobRunnerOptions extends AppWorkerOptions {
@@ -252,7 +254,8 @@ export class JobRunner {
     // A process that notices it is not busy. The commits of this job may still wait for a primary.
     const onTimeout = (): void => this.#deadlines.ended(limited);
     const { onFailure = printFailure } = this.#options;
-    const onLate = ({ claim: late }: JobRun, slip: Slip): void => onFailure(late, slip.failure?.error, slip);
+    const onLate = ({ claim: late }: JobRun, slip: Slip): void =>
+      onFailure(late, slip.failure?.error, { call: slip.call, place: slip.place, isLate: true });
     const run = new JobRun(
       { ...claim, data: JSON.parse(text) },
       { pool, client: this.#client, ends, onEnding, onTimeout, onLate, signal, clock, timeoutMs },
@@ -303,9 +306,11 @@ export class JobRunner {
   }
 }
 
-function printFailure({ name, id, token }: ClaimedJob, error: unknown, { call, place }: Culprit): void {
-  tellJobFailure({ id, name, token, error: failureText(error).slice(0, MAX_ERROR_LETTERS), call, place });
-  process.stderr.write(`job ${name} (${id}) failed in attempt ${token}: ${failureStack(error)}\n`);
+function printFailure({ name, id, token }: ClaimedJob, error: unknown, culprit: Culprit): void {
+  tellJobFailure({ id, name, token, error: failureText(error).slice(0, MAX_ERROR_LETTERS), ...culprit });
+  process.stderr.write(
+    `job ${name} (${id}) failed ${culprit.isLate ? "after" : "in"} attempt ${token}: ${failureStack(error)}\n`,
+  );
 }
 
 /** Its data is `null` if it is read later, because it is large. */

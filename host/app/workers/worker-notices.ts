@@ -21,6 +21,8 @@ export interface JobFailure extends CurrentJob {
   readonly place: string | null;
   /** The call that failed because it was not awaited, such as `pool.write`; `null`: none. */
   readonly call: string | null;
+  /** The attempt had ended before, and keeps its outcome. */
+  readonly isLate?: true;
 }
 
 /** Jobs of this name wait, and the worker has only others. */

@@ -156,7 +156,14 @@ const job = { id: Type.String(), name: Type.String(), token: Type.Number() };
 const NOTICE = new MessageSchema(
   Type.Union([
     Type.Object({ type: Type.Literal("job"), ...job, reason: textOrNull }),
-    Type.Object({ type: Type.Literal("failed"), ...job, error: Type.String(), place: textOrNull, call: textOrNull }),
+    Type.Object({
+      type: Type.Literal("failed"),
+      ...job,
+      error: Type.String(),
+      place: textOrNull,
+      call: textOrNull,
+      isLate: Type.Optional(Type.Literal(true)),
+    }),
     Type.Object({ type: Type.Literal("unknown"), name: Type.String(), known: Type.Array(Type.String()) }),
     Type.Object({ type: Type.Literal("missing"), place: textOrNull, statement: Type.String(), reason: Type.String() }),
     Type.Object({ type: Type.Literal("key"), place: textOrNull, reason: Type.String() }),

@@ -157,8 +157,8 @@ export class AppWorkerSlot {
       return notice.reason === null
         ? await this.#endIfLost(from, { id, name, token })
         : this.#blame(notice, notice.reason);
-    const { error: reason, place, call } = notice;
-    this.#log.error({ job: name, id, attempt: token, reason, place, call }, "a job of the application failed");
+    const { error: reason, place, call, isLate } = notice;
+    this.#log.error({ job: name, id, attempt: token, reason, place, call, isLate }, "a job of the application failed");
   }
 
   /** A busy process cannot notice that its job was cancelled, so it is killed then. */

@@ -206,6 +206,10 @@ export default (async (app, { pool }) => {
     return await Promise.all(wrong.map((call) => call().catch(String)));
   });
   app.post("/bytes", async () => (await pool.files.store(Buffer.from("hello") as never)).bytes);
+  // As @fastify/multipart does at its limit.
+  app.post("/cut-off", () =>
+    pool.files.store(Object.assign(Readable.from([Buffer.from("hello")]), { truncated: true })),
+  );
   app.post("/parsed", async (request) => await pool.files.store(request.raw));
   app.post("/exec", async (request) => {
     const sql = "update t set name = ? where id = 0";

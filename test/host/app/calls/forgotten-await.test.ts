@@ -101,7 +101,7 @@ it.each(["/bad", "/key", "/text", "/raw", "/then"])(
     await until(() => missing().length > 0);
     expect(missing()).toHaveLength(1);
     expect(missing()[0]?.place).toContain(placeOf(path, "pool.write"));
-    expect(missing()[0]?.path).toBe(path);
+    expect(missing()[0]).toMatchObject({ path, isAwaited: path === "/then" });
     expect(logged.filter(({ msg }) => msg === "a request failed")).toEqual([]);
   },
 );
@@ -149,6 +149,11 @@ it("bytes are stored as they are, and a stream that a parser has read is not sto
   expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining("was read before")]);
 });
 
+it("a file that a parser of forms has cut off is not stored", async () => {
+  const answer = await fetch(`${address}/cut-off`, { method: "POST" });
+  expect([answer.status, await answer.text()]).toEqual([413, expect.stringContaining("limit is 5 bytes")]);
+});
+
 it("an application may answer unknown routes itself", async () => {
   expect(await (await fetch(`${address}/nowhere`)).text()).toBe("my own page");
 });
@@ -183,7 +188,7 @@ it.each(["/helper", "/wrapped", "/after-a-read"])(
   async (path) => {
     expect(await post(path)).toBe("500");
     expect(missing()).toHaveLength(1);
-    expect(missing()[0]?.place).toContain(APP);
+    expect(missing()[0]).toMatchObject({ place: expect.stringContaining(APP), isAwaited: true });
   },
 );
 

@@ -1,0 +1,34 @@
+import { expect, onTestFinished, test } from "vitest";
+import type { WorkerPool } from "../../../../host/app/app-worker.ts";
+import { JobEnds } from "../../../../host/app/jobs/job-ends.ts";
+import { JobRun } from "../../../../host/app/jobs/job-run.ts";
+import type { RunningJob } from "../../../../host/app/jobs/job.ts";
+import * as sql from "../../../../host/app/jobs/tables/job-statements.ts";
+import { until } from "../../../until.ts";
+import { KeptPool } from "./kept-pool.ts";
+
+test("a job that calls complete while its end is being committed is told that it had returned", async () => {
+  const kept = new KeptPool();
+  onTestFinished(() => kept[Symbol.dispose]());
+  kept.commit("insert into jobs (id, name, data, state, priority, due_ms) values ('a', 'pay', '1', 'waiting', 0, 0)");
+  const [[row] = []] = kept.commit(sql.claim("pay", 1, { worker: "1@host-a:1", holdMs: null }));
+  const claim = { id: "a", token: Number(row?.["token"]), name: "pay", data: 1, hasSteps: false };
+  let job: RunningJob | undefined;
+  let late: Promise<unknown> | undefined;
+  const write: WorkerPool["write"] = async (_, ...queries) => {
+    late = job?.complete("delete from jobs").catch((error: unknown) => error);
+    return { value: kept.commit(...queries), lsn: 0, replayed: false };
+  };
+  const pool: WorkerPool = { id: "main", read: async (_, ...queries) => kept.commit(...queries), write };
+  const shared = { pool, clock: kept.clock, signal: new AbortController().signal };
+  const hooks = { onEnding: () => undefined, onTimeout: () => undefined, onLate: () => undefined };
+  const run = new JobRun(claim, { ...shared, ...hooks, client: pool, ends: new JobEnds(shared), timeoutMs: 60_000 });
+  const performed = run.perform({ run: (given) => void (job = given) });
+  await until(async () => {
+    await kept.clock.pass(10);
+    return late !== undefined;
+  });
+  await performed;
+  expect(String(await late)).toContain("its function run has returned already");
+  expect(kept.all("select state from jobs")).toEqual([{ state: "done" }]);
+});
