@@ -27,6 +27,7 @@ import type { Difference } from "../cluster/copies/config-differences.ts";
 import type { DoctorFacts, HostFacts, KeyFacts, ProxyFacts, SecretFacts, TlsFacts } from "./findings/facts.ts";
 import { readOutgoingPorts } from "./outgoing-ports.ts";
 import { readMachine } from "./own-processes.ts";
+import { missingHooks } from "./missing-hooks.ts";
 import { readDisks } from "./read-disks.ts";
 import { gatherVaultFacts } from "./inspect-vault.ts";
 import type { Address } from "../../../shared/net/address.ts";
@@ -84,6 +85,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     disks,
     machine,
     keys: keyFacts(config),
+    missingHooks: config.hosts.some(({ id }) => own.has(id)) ? missingHooks(config, context.env["PATH"]) : [],
     differences,
   };
 }

@@ -3,9 +3,9 @@ import { accessSync, constants } from "node:fs";
 import { join } from "node:path";
 
 /** Where systemd looks for the programs of a unit. A user's own PATH often lacks `sbin`. */
-const FOLDERS = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+export const PROGRAM_FOLDERS = ["/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-export function hasNft(folders: readonly string[] = FOLDERS): boolean {
+export function hasNft(folders: readonly string[] = PROGRAM_FOLDERS): boolean {
   return folders.some((folder) => {
     try {
       accessSync(join(folder, "nft"), constants.X_OK);

@@ -27,8 +27,18 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     ...proxies(config),
     ...parking(config),
     ...told(facts),
+    ...hooks(facts),
   ];
 }
+
+const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
+  missingHooks.map(({ name, program }) =>
+    warning(
+      SUBJECT,
+      `${name} would fail on this machine: ${program} is missing, or not executable`,
+      "install the program here and make it executable, or correct the command of the hook",
+    ),
+  );
 
 function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;

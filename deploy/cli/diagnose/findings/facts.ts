@@ -143,6 +143,11 @@ export interface OutgoingPorts {
   readonly reserved: readonly (readonly [first: number, last: number])[];
 }
 
+export interface MissingHook {
+  readonly name: string;
+  readonly program: string;
+}
+
 export interface DoctorFacts {
   readonly config: Config;
   readonly wallMs: number;
@@ -168,6 +173,8 @@ export interface DoctorFacts {
   readonly machine: MachineFacts;
   /** Only keys that can be read. */
   readonly keys: readonly KeyFacts[];
+  /** Only on the machine of a host. */
+  readonly missingHooks?: readonly MissingHook[];
   /** In what the configuration of each node differs from the one here; asked only if one does. */
   readonly differences: ReadonlyMap<string, readonly Difference[]>;
 }
