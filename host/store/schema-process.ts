@@ -25,7 +25,7 @@ export type Done = Extract<SchemaAnswer, { type: "done" }>;
 export interface SchemaProcess {
   /** One request at a time. @throws {HotspareError} as the store; HS_INTERNAL if the process has ended */
   ask(request: SchemaRequest): Promise<Done>;
-  /** Lets everything else on the machine go first. */
+  /** Lets others go first. Not the lowest priority, with which a trial would hardly end on a busy machine. */
   lowerPriority(): void;
   /** The present request fails at once. */
   kill(why: string): void;
@@ -86,7 +86,7 @@ class ForkedSchemaProcess implements SchemaProcess {
 
   lowerPriority(): void {
     const { pid } = this.#process;
-    if (pid !== undefined) setPriority(pid, constants.priority.PRIORITY_LOW);
+    if (pid !== undefined) setPriority(pid, constants.priority.PRIORITY_BELOW_NORMAL);
   }
 
   kill(why: string): void {
