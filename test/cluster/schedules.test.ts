@@ -64,7 +64,11 @@ describeWith(["faketime"], "while clocks jump", () => {
       process.kill(Number(readFileSync(join(nodes.folder, "server.pid"), "utf8")), "SIGKILL");
       return Promise.resolve();
     };
-    const switchOver = async (): Promise<void> => void (await command("switchover"));
+    const switchOver = async (): Promise<void> => {
+      // The host that was killed has to be back, and all nodes have to see the new time.
+      await until(async () => (await command("switchover", "--dry-run").catch(() => null)) !== null);
+      await command("switchover");
+    };
     const unknown: string[] = [];
     const disturbances = [killServer, killHost, switchOver];
     try {
