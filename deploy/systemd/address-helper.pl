@@ -16,9 +16,9 @@
 #           still has connections to the floating one: it gets their packets
 #   share   hold it, and get ready to finish
 #   finish  have it for the present connections alone, and let neighbours hear nothing of it
-# The answer is <number> <ip> <state>;... with the states free, held, shared:<own address of this machine>, checking,
+# The answer is <number>+ <ip> <state>;... with the states free, held, shared:<own address of this machine>, checking,
 # taken, absent, down, owned and failed, some with a detail behind a colon. Behind free and checking this is the last problem,
-# behind held another machine that uses the address, too.
+# behind held another machine that uses the address, too. The helper of version 0.1.0 sends no plus.
 use strict;
 use warnings;
 use Errno qw(EEXIST EINTR EPERM);
@@ -164,7 +164,7 @@ sub newest_line {
 sub answer {
     my ($number) = @_;
     my $answer = join ';', map { "$_ " . state_of($known{$_}) } sort keys %known;
-    syswrite $proxy, "$number $answer\n" if defined $proxy;
+    syswrite $proxy, "$number+ $answer\n" if defined $proxy;
 }
 
 # Waits for a handle, or a moment. On a busy machine the kernel takes up to a second to change rules. Without an answer the

@@ -55,6 +55,7 @@ export class AddressHelper {
   #number = 0;
   #retry: Cancel = () => undefined;
   #closed = false;
+  #isOld = false;
 
   constructor(options: AddressHelperOptions) {
     this.#options = options;
@@ -64,6 +65,11 @@ export class AddressHelper {
   /** Returns what the helper last said of each address, without netmask; `null`: it does not answer. */
   states(): ReadonlyMap<string, string> | null {
     return this.#options.clock.monotonicMs() - this.#answeredMs < GONE_MS ? this.#states : null;
+  }
+
+  /** Whether a helper of version 0.1.0 answers. It leaves the clients of an address that has moved without a reset. */
+  get isOld(): boolean {
+    return this.#isOld && this.states() !== null;
   }
 
   tell(wanted: readonly WantedAddress[]): void {
@@ -100,6 +106,7 @@ export class AddressHelper {
     this.#read = (lines.pop() ?? "").slice(-MAX_ANSWER);
     const last = lines.at(-1);
     if (last === undefined) return;
+    this.#isOld = /^\d+ /.test(last);
     const items = last.slice(last.indexOf(" ") + 1).split(";");
     this.#states = new Map(items.map((item) => [item.split(" ", 1)[0] ?? "", item.slice(item.indexOf(" ") + 1)]));
     this.#answeredMs = this.#options.clock.monotonicMs();

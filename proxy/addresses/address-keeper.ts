@@ -150,7 +150,8 @@ export class AddressKeeper {
       const rivalProxy = rival === null ? null : proxyAt(this.#state, rival);
       const unable = unableFor(this.#state, address, nowMs, this.#rules);
       const more = { ...(rivalProxy !== null && { rivalProxy }), ...(unable.length > 0 && { unable }) };
-      return { ip, on, pool, holder, problem, rival, ...more };
+      const isOld = on !== null && this.#movers?.hasOldHelper === true;
+      return { ip, on, pool, holder, problem, rival, ...more, ...(isOld && { hasOldHelper: true }) };
     });
   }
 

@@ -26,6 +26,10 @@ export class AddressMovers {
     return new Map([...told, ...this.#commands.states()]);
   }
 
+  get hasOldHelper(): boolean {
+    return this.#helper?.isOld ?? false;
+  }
+
   tell(wanted: readonly WantedAddress[]): void {
     const helped = wanted.filter(({ on }) => on !== null);
     this.#helped = helped.map(({ ip }) => bareIp(ip));

@@ -2,7 +2,10 @@
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { AddressStatus } from "./status-view.ts";
 
-export interface ClusterAddress extends Omit<AddressStatus, "problem" | "rival" | "rivalProxy" | "unable"> {
+export interface ClusterAddress extends Omit<
+  AddressStatus,
+  "problem" | "rival" | "rivalProxy" | "unable" | "hasOldHelper"
+> {
   /** Proxies that say that they have it. Several do not hear one another. */
   readonly claimants: readonly string[];
   /** Proxies that name another holder than the one here: they do not hear one another. */
@@ -13,6 +16,8 @@ export interface ClusterAddress extends Omit<AddressStatus, "problem" | "rival" 
   readonly problems: readonly { readonly proxy: string; readonly reason: string }[];
   /** Other machines that use the address while a proxy has it. */
   readonly rivals: readonly AddressRival[];
+  /** Proxies whose address helper was not restarted after an upgrade. Absent: none. */
+  readonly oldHelpers?: readonly string[];
 }
 
 export interface AddressRival {
@@ -54,11 +59,13 @@ export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly
     const claimants = told.filter(({ proxy, holder }) => believed(holder) === proxy).map(({ proxy }) => proxy);
     const holder = believed(named) ?? claimants[0] ?? null;
     const heard = unable.filter((proxy) => proxy !== holder && told.every((one) => one.proxy !== proxy));
+    const oldHelpers = told.filter(({ hasOldHelper }) => hasOldHelper).map(({ proxy }) => proxy);
     return {
       ip,
       on,
       pool,
       holder,
+      ...(oldHelpers.length > 0 && { oldHelpers }),
       claimants,
       doubted: told.filter((one) => believed(one.holder) !== holder).map(({ proxy }) => proxy),
       able: told.filter(({ problem }) => problem === null).map(({ proxy }) => proxy),
@@ -125,3 +132,7 @@ export function withAnswers(
 }
 
 export const SAID_THERE = "hotspare doctor on that machine says why";
+
+export const withOldHelper = (addresses: readonly ClusterAddress[]): readonly string[] => [
+  ...new Set(addresses.flatMap(({ oldHelpers = [] }) => oldHelpers)),
+];

@@ -2,10 +2,12 @@
  * Clients that know one floating address, while the machine that has it fails in every way. Real proxies, hosts and
  * helpers on machines with a network of their own. Needs root.
  */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { assert } from "../../shared/errors.ts";
 import { until } from "../until.ts";
-import { AddressCluster } from "./addresses/address-cluster.ts";
+import { AddressCluster, HELPER } from "./addresses/address-cluster.ts";
 import { whyNoLan } from "./lan.ts";
 
 const noLan = whyNoLan();
@@ -66,6 +68,28 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     }
     expect((await cluster.figures("check")).lost).toEqual([]);
   });
+
+  it(
+    "are not left with an old helper in silence: doctor and upgrade check name it until its restart",
+    LONG,
+    async () => {
+      cluster = new AddressCluster();
+      cluster.startAll();
+      const [holder = ""] = await cluster.settled();
+      const old = join(cluster.folder, "old-helper.pl");
+      writeFileSync(old, readFileSync(HELPER, "utf8").replace("$number+ ", "$number "));
+      const cure = `systemctl restart hotspare-addresses@proxy-${holder}`;
+      const said = (): readonly boolean[] =>
+        [["doctor"], ["upgrade", "check"]].map((words) => cluster.command(holder, ...words).includes(cure));
+      await cluster.signal("helper", holder, "SIGTERM");
+      cluster.start("helper", holder, old);
+      await until(() => !said().includes(false));
+      await cluster.signal("helper", holder, "SIGTERM");
+      cluster.start("helper", holder);
+      await cluster.settled();
+      expect(said()).toEqual([false, false]);
+    },
+  );
 
   it("find the one holder again when proxies that heard nothing of each other hear it", LONG, async () => {
     cluster = new AddressCluster();

@@ -135,7 +135,12 @@ class Machine {
       socket.on("error", () => resolve(false));
       socket.on("data", (bytes) => {
         this.answers += 1;
-        this.#answer = String(bytes).trim().split("\n").at(-1)?.replace(/^\d+ /, "") ?? "";
+        this.#answer =
+          String(bytes)
+            .trim()
+            .split("\n")
+            .at(-1)
+            ?.replace(/^\d+\+ /, "") ?? "";
       });
       this.#proxy = socket;
     });

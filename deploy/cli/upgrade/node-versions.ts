@@ -9,6 +9,7 @@ import type { MessageClient, SendFailure } from "../../../shared/wire/transport/
 import { releaseOf } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import type { ProtocolRange } from "../../../shared/wire/transport/protocol-range.ts";
+import { withOldHelper } from "../../../proxy/status/address-view.ts";
 import { clusterStatus } from "../cluster/cluster-status.ts";
 import { openCommandClient } from "../cluster/command-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
@@ -28,6 +29,8 @@ export interface NodeVersions {
   readonly pools: readonly PoolReport[];
   /** Why it did not answer. */
   readonly problem: string | null;
+  /** The machine of this proxy still runs the address helper of version 0.1.0. */
+  readonly hasOldHelper?: true;
 }
 
 const TIMEOUT_MS = 2000;
@@ -79,7 +82,7 @@ async function proxyVersions(
   sockets: Pick<NodeSockets, "admin" | "control">,
   { clock }: CommandContext,
 ): Promise<readonly NodeVersions[]> {
-  const { proxies } = await clusterStatus(config, { sockets, clock });
+  const { proxies, addresses } = await clusterStatus(config, { sockets, clock });
   return proxies.map(({ id, health, version, release, node, speaks, configHash, reason }) => ({
     id,
     kind: "proxy",
@@ -91,5 +94,6 @@ async function proxyVersions(
     configHash,
     pools: [],
     problem: version === null ? `${health}${reason === null ? "" : `: ${reason}`}` : null,
+    ...(withOldHelper(addresses).includes(id) && { hasOldHelper: true }),
   }));
 }

@@ -29,6 +29,8 @@ export type UpgradeStep =
       readonly kind: NodeVersions["kind"];
       readonly serves: readonly string[];
     }
+  /** The address helper on the machine of this proxy has to be restarted. */
+  | { readonly type: "helper"; readonly node: string }
   | { readonly type: "finish"; readonly pool: string; readonly from: number; readonly to: number };
 
 export interface PoolFormat {
@@ -57,7 +59,8 @@ export function planUpgrade(
 ): UpgradePlan {
   const pools = heirs.map(({ pool }) => poolFormat(pool, nodes));
   const updates = updateSteps(nodes, own);
-  const steps = [...updates, ...pools.flatMap((pool) => finishStep(pool, own))];
+  const helpers = nodes.filter((node) => node.hasOldHelper).map(({ id }) => ({ type: "helper", node: id }) as const);
+  const steps = [...updates, ...helpers, ...pools.flatMap((pool) => finishStep(pool, own))];
   return { pools, steps, inTheWay: obstacles(nodes, pools, { own, heirs, next: steps[0] ?? null }) };
 }
 

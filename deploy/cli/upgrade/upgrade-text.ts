@@ -79,6 +79,8 @@ function stepText(step: UpgradeStep): string {
       const handsOver = step.serves.length === 0 ? "" : ` (hands over ${step.serves.join(", ")} as it stops)`;
       return `${step.node}: stop it with SIGTERM${handsOver}, then start the new program: hotspare ${step.kind} --id ${step.node}`;
     }
+    case "helper":
+      return `${step.node}: restart the address helper on its machine: systemctl restart hotspare-addresses@${step.node}`;
     case "finish":
       return `hotspare upgrade finish --pool ${step.pool}: written in version ${step.to} instead of ${step.from}, which older programs cannot read`;
   }

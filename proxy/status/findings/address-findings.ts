@@ -1,6 +1,6 @@
 /** A floating address that no proxy has, one that a machine could not take over, and one that is used twice. Pure. */
 import { addressAdvice, rivalAdvice } from "../address-advice.ts";
-import { rivalText, type AddressRival, type ClusterAddress } from "../address-view.ts";
+import { rivalText, withOldHelper, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, warning, type FindingLine } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
@@ -8,12 +8,21 @@ import type { JudgedView } from "./judged-view.ts";
 const SUBJECT = "addresses";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 
-export const addressFindings = ({ addresses, proxies }: JudgedView): readonly Finding[] =>
-  addresses.flatMap((address) => [
+export const addressFindings = ({ addresses, proxies }: JudgedView): readonly Finding[] => [
+  ...addresses.flatMap((address) => [
     ...disputed(address),
     ...address.rivals.map((rival) => usedTwice(address, rival)),
     ...(address.holder === null ? [unheld(address, proxies)] : unable(address)),
-  ]);
+  ]),
+  ...withOldHelper(addresses).map(oldHelper),
+];
+
+function oldHelper(proxy: string): Finding {
+  const text = `the machine of ${proxy} still runs the old address helper`;
+  const harm = "Its clients get no reset when an address moves away.";
+  const advice = `restart the helper on that machine: systemctl restart hotspare-addresses@${proxy}`;
+  return { ...warn(sentence(text), harm, stepOf(advice, "")), lines: [warning(SUBJECT, text, advice)] };
+}
 
 /** Only a command can see this, because it asks several proxies. */
 function disputed({ ip, holder, claimants, doubted }: ClusterAddress): readonly Finding[] {

@@ -18,7 +18,7 @@ import type { WriterFigures } from "./writer-main.ts";
 const MACHINES = ["1", "2", "3"];
 const APART = "4";
 const CLIENTS = "clients";
-const HELPER = join(root, "deploy/systemd/address-helper.pl");
+export const HELPER = join(root, "deploy/systemd/address-helper.pl");
 const WRITER = join(root, "test/cluster/addresses/writer-main.ts");
 
 export type Part = "proxy" | "host" | "helper" | "member";
@@ -89,14 +89,14 @@ export class AddressCluster {
     for (const machine of MACHINES) for (const part of ["helper", "proxy"] as const) this.start(part, machine);
   }
 
-  start(part: Part, machine: string): void {
+  start(part: Part, machine: string, helper = HELPER): void {
     const id = part === "host" || part === "member" ? `host-${machine}` : `proxy-${machine}`;
     const socket = this.socketOf(machine);
     const command =
       part === "helper" && this.#mover !== undefined
         ? this.#mover(this.addresses[0] ?? "", machine, this.folder)
         : part === "helper"
-          ? [...AS_HELPER, "perl", HELPER, socket]
+          ? [...AS_HELPER, "perl", helper, socket]
           : [process.execPath, MAIN, part, "--id", id, "--config", this.config];
     this.#spawn(`${part} ${machine}`, [...this.lan.launcher(machine), ...command], {
       NODE_ENV: "production",

@@ -65,7 +65,7 @@ function heirsOf(nodes: readonly NodeVersions[], failsOver: boolean): PoolHeirs 
 
 const plan = (...nodes: readonly NodeVersions[]): UpgradePlan => planUpgrade(nodes, [heirsOf(nodes, true)], OWN);
 const steps = (found: UpgradePlan): readonly string[] =>
-  found.steps.map((step) => (step.type === "update" ? step.node : `finish ${step.pool} ${step.from}-${step.to}`));
+  found.steps.map((step) => (step.type !== "finish" ? step.node : `finish ${step.pool} ${step.from}-${step.to}`));
 
 describe("the plan of an upgrade", () => {
   test("has standbys first, then primaries, then proxies, and last what older programs cannot read", () => {
