@@ -3,7 +3,7 @@ import { request } from "node:http";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { ProgramHealth } from "./program-health.ts";
 import { endWriterText, otherWriters, type OtherWriter } from "./other-writers.ts";
-import { problemOfDatabase, processesBelow } from "./program-problem.ts";
+import { openTransactionOf, problemOfDatabase, processesBelow } from "./program-problem.ts";
 import type { ProgramProcess } from "./program-process.ts";
 import { HANGS } from "../../../shared/wire/program-report.ts";
 
@@ -19,6 +19,8 @@ export interface DiagnoseOptions {
 
 const LOOK_MS = 2000;
 const LATER_MS = 30_000;
+const TRANSACTION_LOOK_MS = 4000;
+const TRANSACTION_LOOKS = 3;
 /** The longest request of many is served within this time. */
 const SILENT_MS = 10_000;
 /** For the host's own request. */
@@ -26,7 +28,7 @@ const ANSWER_MS = 5000;
 
 /** Returns when the signal is aborted. */
 export async function diagnoseProgram(options: DiagnoseOptions, signal: AbortSignal): Promise<void> {
-  await Promise.all([findDatabases(options, signal), findSilence(options, signal)]);
+  await Promise.all([findDatabases(options, signal), findSilence(options, signal), findTransaction(options, signal)]);
 }
 
 /** Looks for databases that the program keeps elsewhere, and for other writers: often until it has one in its folder, and then now and then. */
@@ -43,6 +45,22 @@ async function findDatabases({ program, folder, health, clock }: DiagnoseOptions
     looksAtOthers = harmful !== undefined || !folder.hasDatabase;
     const problem = harmful ? endWriterText(harmful) : problemOfDatabase(program.pid, folder.path, folder.hasDatabase);
     if (problem !== null) health.found(problem, 2 * restMs);
+  }
+}
+
+/** After a `begin` without its end, the program answers writes that it never commits. */
+async function findTransaction(
+  { program, requests, health, clock }: DiagnoseOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let looks = 0; !signal.aborted;) {
+    await sleep(clock, TRANSACTION_LOOK_MS, signal).catch(() => undefined);
+    // A request may have a transaction of its own.
+    const file = signal.aborted || requests.size > 0 ? null : openTransactionOf(program.pid);
+    looks = file === null ? 0 : looks + 1;
+    if (looks < TRANSACTION_LOOKS) continue;
+    const problem = `the program keeps a transaction open in ${file}, outside of any request. What it writes there is lost unless it commits: is a rollback missing after an error?`;
+    health.found(problem, 2 * TRANSACTION_LOOK_MS);
   }
 }
 

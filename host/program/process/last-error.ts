@@ -1,15 +1,15 @@
 /** Finds in the output of a program its last error, and the place in the program's own code that it names beside it. */
 
-/** As Node.js, Python, Java, PHP, Ruby and Go write it. */
+/** As Node.js, Python, Java, PHP, Ruby, Go and npm write it. */
 const ERROR_LINE =
-  /^(?:Uncaught |PHP )?[\w.:]*(?:Error|Exception|Fatal error|Parse error)\b.*:|^\S+:\d+:in .+Error\)|^panic: /;
+  /^(?:Uncaught |PHP )?[\w.:]*(?:Error|Exception|Fatal error|Parse error)\b.*:|^\S+:\d+:in .+Error\)|^panic: |^npm (?:error|ERR!) (?:Missing script|enoent Could not|could not determine)/;
 /** Python names the outermost call first, so the last line counts. Node.js writes such a line above the error. */
 const ABOVE = [/^\s*File "(\/[^"]+)", line (\d+)/, /^(?:file:\/\/)?(\/[^\s:]+):(\d+)$/];
 /** Node.js and Go write the innermost call first, so the first line counts. */
 const BELOW = [/^\s+at (?:.*[( ])?(?:file:\/\/)?(\/[^():]+):(\d+):\d+\)?(?: \{)?$/, /^\t(\/[^\s:]+):(\d+)(?: |$)/];
 /** What stands below the message: the calls, what the process says at its end, and lines of a log. */
 const AFTER =
-  /^\s+(?:at|from|thrown in) |^(?:$|Stack trace:|#\d|goroutine \d|exit status|Traceback |During handling |The above exception |Node\.js v|[[{}\d])|^\W*\w* ?\b(?:DEBUG|INFO|WARN|WARNING)\b/;
+  /^\s+(?:at|from|thrown in) |^(?:$|Stack trace:|#\d|goroutine \d|exit status|npm (?:error|ERR!)|Traceback |During handling |The above exception |Node\.js v|[[{}\d])|^\W*\w* ?\b(?:DEBUG|INFO|WARN|WARNING)\b/;
 /** Further lines of a message often say what to do. More of them would hide it. */
 const MAX_LINES = 9;
 const FOREIGN = /\/node_modules\/|\/(?:site|dist)-packages\/|\/lib\/python|\/usr\/(?:local\/)?go\//;

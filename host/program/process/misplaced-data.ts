@@ -47,6 +47,8 @@ export class MisplacedData {
   #fileLooks = 0;
   /** By the clock of the file system. */
   #lookedMs = Number.NEGATIVE_INFINITY;
+  /** When the last upload began that got a look of its own. */
+  #uploadMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: MisplacedOptions) {
     this.#options = options;
@@ -65,7 +67,11 @@ export class MisplacedData {
     if (!this.#seeksDatabase && this.#fileLooks >= MAX_LOOKS) return null;
     try {
       writeFileSync(marker, "");
-      return statSync(marker).mtimeMs;
+      const nowMs = statSync(marker).mtimeMs;
+      // Other writes just before must not use up the look.
+      if (UPLOAD.test(type) && nowMs - this.#uploadMs >= FILE_LOOK_MS)
+        [this.#uploadMs, this.#lookedMs] = [nowMs, Number.NEGATIVE_INFINITY];
+      return nowMs;
     } catch {
       return null;
     }

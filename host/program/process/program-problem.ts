@@ -59,6 +59,17 @@ export function databasesOpenIn(pid: number, isWanted: (file: string) => boolean
   return [...new Set(found.map(({ file }) => file))];
 }
 
+/** The byte of the index of a log that SQLite locks for a transaction that writes. Linux joins it with later ones. */
+const WRITE_LOCK = /^lock:.*\bWRITE\b.* 120 \d+$/;
+
+/** Returns a database in which the program has begun to write, and not committed; `null`: there is none. */
+export function openTransactionOf(pid: number): string | null {
+  const found = descriptorsOf(pid).find(
+    ({ file, descriptor }) => file.endsWith("-shm") && linesIn(descriptor).some((line) => WRITE_LOCK.test(line)),
+  );
+  return found?.file.replace(BESIDE, "") ?? null;
+}
+
 /** For a line of its output. */
 export const problemOfLine = (line: string): string | null =>
   /database is locked|SQLITE_BUSY/i.test(line)

@@ -115,3 +115,19 @@ test("another database of a server that has one in its data folder fails no requ
   const ask = await start("", `${open("db/cache.db")} ${WRITE} db.close();`);
   expect(await ask(true)).toBeNull();
 });
+
+test("an upload beside the code is named although another write has just been looked at", async () => {
+  await start("", "");
+  writeFileSync(join(root, "cluster/data/host-a/lock.db"), "");
+  const misplaced = new MisplacedData({
+    program: { pid: server?.pid ?? 0 },
+    folder: { path: data, hasDatabase: true },
+    ownFolder: join(root, "cluster/data/host-a"),
+    health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
+  });
+  misplaced.find(misplaced.begins("application/json") ?? 0, true);
+  const beganMs = misplaced.begins("multipart/form-data; boundary=x") ?? 0;
+  writeFileSync(join(root, "cat.png"), "");
+  misplaced.find(beganMs, true);
+  expect(noticed).toEqual([expect.stringContaining("cat.png")]);
+});

@@ -60,6 +60,7 @@ test.each([
   ["Python", ["Traceback (most recent call last):", "ModuleNotFoundError: No module named 'flask'"], 1],
   ["PHP", ["PHP Fatal error:  Uncaught Exception: no in a.php:2", "Stack trace:", "#0 {main}", "  thrown in a.php"], 0],
   ["Ruby", ["a.rb:1:in 'require': cannot load such file -- sinatra (LoadError)", "\tfrom a.rb:1:in '<main>'"], 0],
+  ["npm", ['npm error Missing script: "dev"', "npm error", "npm error A complete log of this run is in: x"], 0],
   ["Go", ["panic: no database", "", "goroutine 1 [running]:", "exit status 2"], 0],
 ])("the report of a failed server in %s names its last error, not the lines below it", (_, lines, at) => {
   health.started();

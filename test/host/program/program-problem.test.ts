@@ -11,6 +11,7 @@ import { until } from "../../until.ts";
 import { WriteAheadLog } from "../../../host/program/data/write-ahead-log.ts";
 import {
   databasesOpenIn,
+  openTransactionOf,
   problemOfDatabase,
   problemOfLine,
   problemOfPort,
@@ -43,6 +44,17 @@ async function start(server = SERVER): Promise<{ readonly pid: number; readonly 
   const port = await new Promise((resolve) => program?.stdout?.once("data", resolve));
   return { pid: program.pid ?? 0, port: Number(port) };
 }
+
+test.runIf(process.platform === "linux").each([
+  ["begin; insert into t values (1)", true],
+  ["begin; insert into t values (1); commit", false],
+  ["begin; select * from t", false],
+])("a program that has run `%s` has an open transaction: %s", async (sql, isOpen) => {
+  const { pid } = await start(
+    SERVER.replace("create table t (a)", `pragma journal_mode = wal; create table t (a); ${sql}`),
+  );
+  expect(openTransactionOf(pid)).toBe(isOpen ? join(folder, "app.db") : null);
+});
 
 test.runIf(process.platform === "linux").each([
   ["127.0.0.1", null],

@@ -67,7 +67,9 @@ function programs(facts: DoctorFacts): readonly FindingLine[] {
     const advice = `clients wait meanwhile. The log of ${host} has its output`;
     return [
       program.state === "answers" && program.keepsNothing !== true
-        ? ok(SUBJECT, text)
+        ? program.notice === undefined
+          ? ok(SUBJECT, text)
+          : warning(SUBJECT, text, "do what the notice says, if it applies. It ends by itself")
         : warning(SUBJECT, text, program.keepsNothing ? "see docs/servers.md, What runs" : advice),
       ...(slow === null ? [] : [warning(SUBJECT, `pool ${pool}: ${slow.problem}`, slow.solution)]),
     ];
