@@ -45,10 +45,12 @@ export function takeoverNotice(event: Served, before: string | undefined): Notic
   if (phases === null || host === before) return null;
   // A host that stops hands its pools over, and the first takeover of all replaces nobody.
   if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
+  const rest =
+    phases.cause === "clock" ? ". Set the clock of that machine" : ", and there is nothing for you to do now";
   return {
     about: `takeover of ${pool} in epoch ${epoch}`,
     headline: `${host} has taken ${pool} over${before === undefined ? "" : ` from ${before}`}.`,
-    detail: `The reason: ${causeText(phases.cause, before ?? "the host that served it")}. The takeover took ${spanText(phases.totalMs)}. No acknowledged write is lost, and there is nothing for you to do now.`,
+    detail: `The reason: ${causeText(phases.cause, before ?? "the host that served it")}. The takeover took ${spanText(phases.totalMs)}. No acknowledged write is lost${rest}.`,
     steps: [],
     isBad: false,
     lastsMs: 0,

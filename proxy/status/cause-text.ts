@@ -7,6 +7,7 @@ const WORDS: Readonly<Record<string, string>> = {
   unreachable: "cannot be reached",
   hung: "hangs in its main thread",
   "data-unreachable": "gets no requests",
+  clock: "has a wrong clock",
   rejected: "rejects messages of proxies",
   invalid: "sends answers that cannot be read",
 };

@@ -3,12 +3,12 @@ import { NO_NEW_CONNECTIONS } from "../../../shared/tls/reported-concerns.ts";
 import { authorityCure } from "../../../shared/tls/tls-concerns.ts";
 import { certificateCure } from "../issued-certificates.ts";
 import { sentence, step, warn, type Finding } from "./finding.ts";
-import { lastingError, trouble, warning, type FindingLine } from "./finding-line.ts";
+import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
 import type { Around, JudgedView } from "./judged-view.ts";
 
 const REPLACE = step(
   "Replace the certificate and its key.",
-  "Nodes apply them within seconds, without a restart. docs/tls.md says how to make them.",
+  "Nodes apply them within seconds, without a restart. docs/tls.md says how to make them. If the certificate is good by today's date, set the clock of that machine instead.",
   "hotspare doctor",
 );
 
@@ -21,6 +21,9 @@ const isOfTrial = ({ reason }: Concern): boolean => reason.includes(NO_NEW_CONNE
 
 /** Returns what to do if the certificate itself may be good; `null`: it has to be replaced. */
 function caCure(concern: Concern): string | null {
+  const { id, reason, isQuarantined } = concern;
+  if (reason.includes("is not valid before") || (isQuarantined && reason.includes("expired on")))
+    return `${setClockOf(`the machine of ${id}`)}. If it is right, replace the certificate`;
   if (isOfTrial(concern)) return SHARE_CAS;
   return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : authorityCure(concern.reason);
 }
@@ -33,7 +36,9 @@ export function certificateFindings(
   readonly causes: readonly Finding[];
   readonly others: readonly Finding[];
 } {
-  const found = [...hosts, ...proxies].flatMap(({ id, certificates: own = [] }) => own.map((one) => ({ id, ...one })));
+  const found = [...hosts, ...proxies].flatMap(({ id, certificates: own = [], quarantined = null }) =>
+    own.map((one) => ({ id, isQuarantined: quarantined !== null, ...one })),
+  );
   const all = found.filter(({ reason }) => certificateCure(reason) === null);
   const issued = found.filter(({ reason }) => certificateCure(reason) !== null);
   const expiring = all.filter((one) => !one.isRejected);
@@ -75,6 +80,8 @@ interface Concern {
   readonly id: string;
   readonly reason: string;
   readonly isRejected: boolean;
+  /** The node distrusts its clock, by which it has judged the certificate. */
+  readonly isQuarantined: boolean;
 }
 
 function finding(concerns: readonly Concern[], headline: string, around: Around): readonly Finding[] {
@@ -82,9 +89,10 @@ function finding(concerns: readonly Concern[], headline: string, around: Around)
   const texts = [...Map.groupBy(concerns, ({ reason }) => reason)].map(
     ([reason, same]) => `${reason} (${same.map(({ id }) => id).join(", ")})`,
   );
-  const [other = null, ...more] = new Set(concerns.map(caCure));
-  const cure = other === null || more.length > 0 ? REPLACE : step(sentence(other), "", "hotspare doctor");
-  return [{ ...warn(headline, `${texts.join("; ")}.`, cure), lines: linesOf(concerns, around) }];
+  const cures = [...new Set(concerns.map(caCure))].map((cure) =>
+    cure === null ? REPLACE : step(sentence(cure), "", "hotspare doctor"),
+  );
+  return [{ ...warn(headline, `${texts.join("; ")}.`, ...cures), lines: linesOf(concerns, around) }];
 }
 
 function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Around): readonly FindingLine[] {

@@ -44,7 +44,7 @@ const isRefusing = ({ reason = null }: ProxyNodeStatus): boolean => reason !== n
 function refusedBy(proxies: JudgedView["proxies"], self: string): Finding {
   const [first] = proxies;
   const where = proxies.length > 1 ? ` The cause is probably on the machine of ${self}.` : "";
-  const compare = step("Compare the secret and the certificates of these machines.", "", "hotspare doctor");
+  const compare = step("Compare the secret, the certificates and the clocks of these machines.", "", "hotspare doctor");
   const headline = `${namesOf(proxies)} ${proxies.length === 1 ? "rejects" : "reject"} the messages of ${self}.`;
   return warn(headline, `${first?.reason}.${where} Clients are served meanwhile.`, compare);
 }

@@ -314,6 +314,18 @@ describe("the status page begins with", () => {
     ]);
   });
 
+  test.each([
+    ["is not valid before", null, /^Set the clock of the machine of host-a/],
+    ["expired on", "its clock jumped", /^Set the clock of the machine of host-a/],
+    ["expired on", null, /^Replace the certificate/],
+  ])("the clock as the cure of a certificate that %s, in the quarantine %s", (state, quarantined, order) => {
+    const status = statusOf(followed());
+    const certificates = [{ reason: `tls.control.cert: the certificate of CN=a ${state} 2027`, isRejected: true }];
+    const hosts = status.hosts.map((host) => (host.id === A ? { ...host, certificates, quarantined } : host));
+    const found = findings({ ...status, hosts }).find(({ headline }) => headline === "Nodes reject a certificate.");
+    expect(found?.steps).toMatchObject([{ order: expect.stringMatching(order) }]);
+  });
+
   test("each certificate that an authority refuses, with the cure, and one that has ended", () => {
     const reason = "tls.public.acme: no new certificate for www.example.org: DNS problem: NXDOMAIN looking up A";
     const ended = "tls.public.acme: the certificate of shop.example.org expired on 2026-01-01T00:00:00.000Z";

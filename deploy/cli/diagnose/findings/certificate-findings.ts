@@ -15,7 +15,7 @@ import { viewLines, machineOf } from "./view-lines.ts";
 const SUBJECT = "certificates";
 
 export function certificateFindings(facts: DoctorFacts): readonly FindingLine[] {
-  const own = facts.tls.flatMap((one) => orOk(ownFindings(one), SUBJECT, `tls.${one.section} is valid`));
+  const own = facts.tls.flatMap((one) => orOk(ownFindings(one, facts), SUBJECT, `tls.${one.section} is valid`));
   // With a broken certificate here, each node refuses this machine, and none of them is to blame.
   if (hasBrokenCertificate(facts)) return own;
   const refusing = refusingBy(facts, "certificate");
@@ -31,15 +31,21 @@ export function certificateFindings(facts: DoctorFacts): readonly FindingLine[] 
   ];
 }
 
-function ownFindings({ section, files, trouble: reason, concerns, openKey }: TlsFacts): readonly FindingLine[] {
+function ownFindings(
+  { section, files, trouble: reason, concerns, openKey }: TlsFacts,
+  { wallMs, status, own }: DoctorFacts,
+): readonly FindingLine[] {
   const links = section === "control" ? { states: [trouble.stranger] } : {};
   if (reason !== null)
     return [lastingError(SUBJECT, reason, `check the files of tls.${section}; see docs/tls.md`, links)];
   const renew = `replace ${files.cert} and ${files.key} by a new certificate and its key: nodes apply them within seconds`;
-  const mendOf = (concern: string): string =>
-    NOT_YET.test(concern)
-      ? `${setClockOf("this machine")}. If it is right, ${renew}`
-      : (authorityCure(concern) ?? renew);
+  const hasJumped = [...status.hosts, ...status.proxies].some(({ id, quarantined }) => own.has(id) && quarantined);
+  const today = new Date(wallMs).toISOString().slice(0, "yyyy-mm-dd".length);
+  const mendOf = (concern: string): string => {
+    const [cure, isOver] = [authorityCure(concern) ?? renew, concern.includes("expired on")];
+    if (NOT_YET.test(concern) || (isOver && hasJumped)) return `${setClockOf("this machine")}. If it is right, ${cure}`;
+    return isOver ? `${cure}. If today is not ${today}, set the clock of this machine instead` : cure;
+  };
   return [
     ...concerns.map(({ reason: concern, isRejected }) =>
       isRejected ? lastingError(SUBJECT, concern, mendOf(concern), links) : warning(SUBJECT, concern, mendOf(concern)),
