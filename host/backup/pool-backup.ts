@@ -62,6 +62,7 @@ const bytesOf = (packs: readonly SmallPack[]): number => packs.reduce((sum, { en
 
 /** The journal does not go on where the line ends. */
 class NewHistory extends Error {}
+class Gap extends NewHistory {}
 
 export class PoolBackup {
   readonly #source: BackupSource;
@@ -84,9 +85,12 @@ export class PoolBackup {
     try {
       return await this.#pass(upTo, keepMs);
     } catch (error) {
-      const isOver = this.#line !== null && error instanceof NewHistory;
+      const over = error instanceof NewHistory ? this.#line : null;
       this.#line = null;
-      if (!isOver) throw error;
+      if (over === null) throw error;
+      // After a gap the vault still has the last record of the line, so the line would be resumed.
+      const base = error instanceof Gap ? await newestBase(this.#source, over.id) : null;
+      if (base !== null && base.id.slot > (over.head?.slot ?? 0)) this.#line = await this.#beginAfter(over.id);
       return await this.#pass(upTo, keepMs);
     }
   }
@@ -138,6 +142,14 @@ export class PoolBackup {
     // Cleaning has removed it.
     const next = await this.#reader.find(slotAfter(head));
     return next.type === "record" && nextHead(head, next.sealed).ok;
+  }
+
+  /** Returns `null` if another host has begun a newer line already. */
+  async #beginAfter({ number }: LineId): Promise<OpenLine | null> {
+    const [newest] = await listLines(this.#source.backup, this.#pool);
+    const isBehind =
+      newest !== undefined && newest.number > number && isBegun(await readLine(this.#source.backup, newest));
+    return isBehind ? null : await this.#begin();
   }
 
   async #begin(): Promise<OpenLine> {
@@ -210,7 +222,7 @@ export class PoolBackup {
       }
       if (stop === null) continue;
       await flush(head);
-      if (stop.type === "absent") throw new NewHistory(`record ${slotAfter(head)} was cleaned`);
+      if (stop.type === "absent") throw new Gap(`record ${slotAfter(head)} is missing in the vault`);
       const reason = "reason" in stop ? stop.reason : `record ${slotAfter(head)} cannot be read`;
       throw new HotspareError("HS_RECORD_INVALID", { name: String(slotAfter(head)), reason });
     }

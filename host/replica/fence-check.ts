@@ -89,7 +89,9 @@ export class LeadershipCheck {
     if (own && !isAbsent(own) && !this.#isOwn(own, fence)) throw this.#notPrimary();
     if (!isAbsent(next) && !this.#isOwn(next, fence)) throw this.#notPrimary();
     // On a share the fence is read after the absent slot: if the share was unmounted in between, the fence is absent, too.
-    this.#requireOwnFence(fence, fenceFound ?? (await this.#source.find(fence.slot)));
+    const found = fenceFound ?? (await this.#source.find(fence.slot));
+    // A vault that was put back may lack the fence. The last record proves as much, because cleaning goes in order.
+    if (!isAbsent(found) || !this.#isOwn(await this.#source.find(head), fence)) this.#requireOwnFence(fence, found);
     // The host was deposed after the read, so the result is out of date.
     if (this.#source.position()?.fence.id !== fence.id) throw this.#notPrimary();
   }

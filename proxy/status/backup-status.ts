@@ -53,8 +53,21 @@ const proofText = ({ ageMs, tookMs, problem }: NonNullable<BackupStatus["proof"]
     ? `, restored on trial ${spanText(ageMs)} ago in ${spanText(tookMs)}`
     : `. It CANNOT BE RESTORED: ${problem}`;
 
+/** What to do if a vault has lost the record of a takeover. */
+export const LOST_FENCE_CURE =
+  "the pool is served, but neither cleaned nor backed up. Copy its state now with hotspare restore --to, and soon give it a new id; see docs/troubleshooting.md, When the vault is older than the hosts";
+
+const CURES: readonly (readonly [problem: string, cure: (pool: string) => string])[] = [
+  [
+    "cannot be decrypted with the keys",
+    () =>
+      "copy the file of backup[].key from the machine that began the backup to all others, keep their old files, and restart their hosts. If all have the same file, the backup is damaged; see docs/backup.md",
+  ],
+  ["is missing in the vault", (pool) => `run hotspare checkpoint --pool ${pool}: the backup goes on from there`],
+  ["but a later fence refers to it", () => LOST_FENCE_CURE],
+];
+
 /** Returns what to do about a backup that failed or is old. */
-export const lateBackupCure = ({ problem }: BackupStatus): string =>
-  problem?.includes("cannot be decrypted with the keys") === true
-    ? "copy the file of backup[].key from the machine that began the backup to all others, keep their old files, and restart their hosts. If all have the same file, the backup is damaged; see docs/backup.md"
-    : "check whether the disk is mounted and has room, or whether hosts reach the bucket. Copying goes on by itself then; see docs/backup.md";
+export const lateBackupCure = ({ pool, problem }: BackupStatus): string =>
+  CURES.find(([words]) => problem?.includes(words))?.[1](pool) ??
+  "check whether the disk is mounted and has room, or whether hosts reach the bucket. Copying goes on by itself then; see docs/backup.md";

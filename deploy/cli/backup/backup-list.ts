@@ -46,7 +46,7 @@ async function look(place: BackupPlace, context: CommandContext): Promise<Place>
       const pools: Omit<BackupSpan, "line">[] = [];
       for (const pool of await listPools(backup)) {
         const span = await spanOf(backup, pool, context);
-        if (span !== null) pools.push({ pool, fromMs: span.fromMs, untilMs: span.untilMs });
+        if (span !== null) pools.push({ pool, fromMs: span.fromMs, untilMs: span.untilMs, gaps: span.gaps });
       }
       return pools;
     });
@@ -61,6 +61,8 @@ function textOf({ to, pools, problem }: Place): string {
   const time = (ms: number | null): string => (ms === null ? "never" : formatTime(ms));
   return plainTable(
     [to, "from", "until"],
-    pools.map(({ pool, fromMs, untilMs }) => [pool, time(fromMs), time(untilMs)]),
+    pools.flatMap(({ pool, fromMs, untilMs, gaps }) =>
+      [fromMs, ...gaps.map((gap) => gap.untilMs)].map((ms, at) => [pool, time(ms), time(gaps[at]?.fromMs ?? untilMs)]),
+    ),
   );
 }

@@ -12,6 +12,8 @@ export interface BackupSpan {
   /** By the clocks of the hosts; `null`: the pool had no commit. */
   readonly fromMs: number | null;
   readonly untilMs: number | null;
+  /** Times between two lines, which cannot be restored. */
+  readonly gaps: readonly { readonly fromMs: number; readonly untilMs: number }[];
   /** The newest line. */
   readonly line: LineVault;
 }
@@ -31,8 +33,21 @@ export async function spanOf(
     pool,
     fromMs: await findFirstMs({ vault: oldest, pool, nowMs: clock.wallMs() }),
     untilMs: await endOf(newest, pool, clock.wallMs()),
+    gaps: await gapsOf(lines, pool, clock.wallMs()),
     line: newest,
   };
+}
+
+/** @param lines newest first. */
+async function gapsOf(lines: readonly LineVault[], pool: PoolId, nowMs: number): Promise<BackupSpan["gaps"]> {
+  const gaps: BackupSpan["gaps"][number][] = [];
+  for (const [at, vault] of lines.entries()) {
+    const older = lines[at + 1];
+    if (older === undefined) break;
+    const [fromMs, untilMs] = [await endOf(older, pool, nowMs), await findFirstMs({ vault, pool, nowMs })];
+    if (fromMs !== null && untilMs !== null && fromMs < untilMs) gaps.unshift({ fromMs, untilMs });
+  }
+  return gaps;
 }
 
 async function endOf(vault: LineVault, pool: PoolId, nowMs: number): Promise<number | null> {

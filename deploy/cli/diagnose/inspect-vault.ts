@@ -78,7 +78,9 @@ async function poolFiles(vault: Vault, pool: PoolId): Promise<PoolFileFacts> {
   const recordsSince = slots.filter((at) => at > (newest?.slot ?? 0)).length;
   const began = { beganMs: first?.wallMs ?? null, isImported: first?.schema.some(isImportMark) ?? false };
   const size = read?.type === "manifest" && { checkpointBytes: read.manifest.fileBytes };
-  return { pool, checkpointMs, ...size, recordsSince, ...began, broken: broken?.message ?? null };
+  const missing = broken?.code === "HS_RECORD_MISSING" ? Number(broken.details["slot"]) : Number.POSITIVE_INFINITY;
+  const lost = missing <= (newest?.slot ?? 0) && { lostFence: missing };
+  return { pool, checkpointMs, ...size, ...lost, recordsSince, ...began, broken: broken?.message ?? null };
 }
 
 /** Waits until the host's file changes, and returns the delay by both wall clocks. */

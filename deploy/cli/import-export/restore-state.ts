@@ -65,7 +65,7 @@ export async function restoreState(
 async function withHistory<T>(
   config: Config,
   { from, ...options }: StateChoice,
-  { clock, random }: CommandContext,
+  { clock, random, warn }: CommandContext,
   use: (vault: Vault, pool: PoolId) => Promise<T>,
 ): Promise<T> {
   if (from === undefined)
@@ -75,7 +75,11 @@ async function withHistory<T>(
   const place = backupPlaceOf(config, from);
   return await withBackup(place, { clock, random }, async (backup) => {
     const pool = await choosePoolIn(backup, config, options.pool);
-    return await useNewestLine({ backup, place, pool }, (line) => use(line, pool));
+    return await useNewestLine({ backup, place, pool }, async (line, isNewest) => {
+      const used = await use(line, pool);
+      if (!isNewest) warn("the backup has a gap after this state, or another history: see hotspare backup list");
+      return used;
+    });
   });
 }
 

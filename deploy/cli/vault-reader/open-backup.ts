@@ -63,13 +63,13 @@ export async function withBackup<T>(
  */
 export async function useNewestLine<T>(
   { backup, place, pool }: { readonly backup: Vault; readonly place: BackupPlace; readonly pool: PoolId },
-  use: (line: LineVault) => Promise<T>,
+  use: (line: LineVault, isNewest: boolean) => Promise<T>,
 ): Promise<T> {
   let first: unknown = null;
   for (const id of await listLines(backup, pool)) {
     if (!isBegun(await readLine(backup, id))) continue;
     try {
-      return await use(await LineVault.open(backup, id));
+      return await use(await LineVault.open(backup, id), first === null);
     } catch (error) {
       if (!isHotspareError(error) || error.code !== "HS_USAGE") throw error;
       first ??= error;

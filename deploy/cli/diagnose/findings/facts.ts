@@ -106,6 +106,8 @@ export interface PoolFileFacts {
   readonly isImported: boolean;
   /** Why the journal cannot be read to its end; `null`: it can. */
   readonly broken: string | null;
+  /** The missing record is a fence before the newest checkpoint, so the present state is whole. */
+  readonly lostFence?: number;
 }
 
 /** The status file of one host, watched for a while. */

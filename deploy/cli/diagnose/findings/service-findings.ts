@@ -173,12 +173,15 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
   };
   if (alarm === null)
     return warning(SUBJECT, `pool ${pool}: ${host} cannot take over: ${unfit}`, cureOf(unfit ?? "", facts), links);
+  const primary = reportedPools(facts).find((one) => one.pool === pool && one.serving);
   const isStuck = stuckAtOf({ alarm }) !== null;
   const mend = isStuck
     ? "it restores from the primary's next checkpoint. If there is no primary, start the host that was primary last. Otherwise run hotspare failover --dry-run to see what is left"
     : alarm.startsWith("HS_DATA_UNSUITABLE")
       ? `do on the machine of ${host} what the message says; the host then goes on by itself`
-      : "see docs/errors.md for the code, and the host's log";
+      : alarm.startsWith("HS_RECORD_MISSING") && primary !== undefined
+        ? `do not stop ${primary.host}, which has every write. Run hotspare checkpoint --pool ${pool} now`
+        : "see docs/errors.md for the code, and the host's log";
   const follows = isBehind(alarm) ? [[trouble.behind(pool)]] : links.follows;
   return passingError(SUBJECT, `pool ${pool}: ${host} has stopped: ${alarm}`, mend, { ...links, follows });
 }

@@ -1,4 +1,5 @@
 /** Checks the vault from this machine: the right one, writable, enough space, with checkpoints and a complete journal. Pure. */
+import { LOST_FENCE_CURE } from "../../../../proxy/status/backup-status.ts";
 import { membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
 import { MAJORITY } from "../../../../shared/vault/members/register.ts";
 import type { UnconfiguredPool } from "../../../../host/vault/unconfigured-pools.ts";
@@ -219,9 +220,17 @@ function space({ space: { freeBytes, freeInodes }, pools }: Seen, { config }: Do
 }
 
 function poolFindings(
-  { pool, checkpointMs, recordsSince, broken }: PoolFileFacts,
+  { pool, checkpointMs, recordsSince, broken, lostFence }: PoolFileFacts,
   { config, wallMs }: DoctorFacts,
 ): readonly FindingLine[] {
+  if (lostFence !== undefined)
+    return [
+      lastingError(
+        SUBJECT,
+        `pool ${pool}: the vault has lost record ${lostFence}, the fence of a takeover`,
+        LOST_FENCE_CURE,
+      ),
+    ];
   const found =
     broken === null
       ? []
