@@ -13,7 +13,12 @@ groups:
           summary: "No host serves pool {{ $labels.pool }}"
           runbook: docs/monitoring.md#no-primary
       - alert: HotspareWritesRefused
-        expr: max by (cluster, pool) (hotspare_writes_refused) == 1
+        # A host without the vault does not learn that another one has replaced it.
+        expr: >-
+          max by (cluster, pool) (
+            hotspare_writes_refused
+            unless hotspare_epoch < on (cluster, pool) group_left () max by (cluster, pool) (hotspare_epoch)
+          ) == 1
         labels: { severity: critical }
         annotations:
           summary: "The primary of pool {{ $labels.pool }} refuses writes"

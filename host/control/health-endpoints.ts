@@ -71,7 +71,8 @@ export function probe(report: HostReport, { name, query, hangMs, takesPart }: Pr
   const hangs = name === "live" && query.pool === undefined ? null : hanging(own, hangMs);
   const waits = query.pool === undefined ? vaultWaitOf(report) : null;
   const why = name === "live" ? null : whyNot(name, { own, outside }, query);
-  const outage = name === "ready" && pools.some(({ role }) => role === "primary") ? vaultProblem(report) : null;
+  const needsVault = (name === "ready" || name === "primary") && pools.some(({ role }) => role === "primary");
+  const outage = needsVault ? vaultProblem(report) : null;
   const reason = stalled(report, hangMs) ?? hangs ?? (why === null ? outage : (waits ?? why));
   const { host, version, mainTickAgeMs, quarantined = null, duplicate = null, keys = [], certificates = [] } = report;
   const { ok, ageMs, reason: failure = null } = report.probe;
@@ -92,7 +93,7 @@ export function probe(report: HostReport, { name, query, hangMs, takesPart }: Pr
   return { status: reason === null ? 200 : 503, body };
 }
 
-/** A primary without its vault answers reads of its own state, and no writes. */
+/** A primary without its vault answers reads of its own state, and no writes. It would not learn that it was replaced. */
 const vaultProblem = ({ probe }: HostReport): string | null =>
   isVaultAway(probe) ? `it cannot write to its vault: ${probe.reason ?? "the last write failed"}` : null;
 

@@ -25,8 +25,8 @@ export function vaultAway({ pools, hosts, members }: JudgedView): readonly Findi
           "hotspare doctor",
         )
       : step(
-          "Look at the share.",
-          "It must be mounted on the hosts, have free space, and let them write. They go on by themselves then.",
+          "Look at the share or bucket.",
+          "A share must be mounted on the hosts, and a bucket needs valid credentials. Both need free space. Hosts go on by themselves then.",
           "hotspare doctor",
         );
   const room = members.length === 0 && away.trouble?.includes("The vault is full") === true ? [ROOM_IN_SHARE] : [];

@@ -57,6 +57,16 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^mount the share at \/vault/,
   ],
   [
+    "a bucket refuses the key",
+    {
+      hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: ENOENT" }, unwritten),
+      status: statusWith("waiting"),
+      vault: { ...away, directory: "s3://vaults/shop", reason: "the store does not know this access key" },
+    },
+    /access key$/,
+    /valid credentials/,
+  ],
+  [
     "the vault is away, asked on a machine without it",
     {
       hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: ENOENT" }, unwritten),

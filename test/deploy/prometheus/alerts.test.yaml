@@ -583,6 +583,23 @@ tests:
             exp_annotations:
               { summary: "The primary of pool main refuses writes", runbook: "docs/monitoring.md#writes-refused" }
       - { eval_time: 4m, alertname: HotspareWritesRefused, exp_alerts: [] }
+  - name: a primary that refuses writes is replaced
+    interval: 1m
+    input_series:
+      - {
+          series: 'hotspare_writes_refused{instance="a", job="hotspare-hosts", cluster="shop", pool="main"}',
+          values: "1x4",
+        }
+      - { series: 'hotspare_epoch{instance="a", job="hotspare-hosts", cluster="shop", pool="main"}', values: "1x4" }
+      - { series: 'hotspare_epoch{instance="b", job="hotspare-hosts", cluster="shop", pool="main"}', values: "1 1 2 2" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: HotspareWritesRefused
+        exp_alerts:
+          - exp_labels: { cluster: "shop", pool: "main", severity: "critical" }
+            exp_annotations:
+              { summary: "The primary of pool main refuses writes", runbook: "docs/monitoring.md#writes-refused" }
+      - { eval_time: 3m, alertname: HotspareWritesRefused, exp_alerts: [] }
   - name: no proxy has one address, two have another, one has the third, and the fourth moves
     interval: 1m
     input_series:

@@ -34,6 +34,12 @@ describe("the health endpoints", () => {
     }).toEqual({ live, health, ready, primary, standby });
   });
 
+  it.each(["ready", "primary"] as const)("fail at /%s for a primary without its vault", (name) => {
+    const report = reportOf([POOL]);
+    const away = { ...report, probe: { ...report.probe, ok: false, ageMs: 20_000 } };
+    expect(probe(away, { name, query: {}, hangMs: 100, takesPart: () => true }).status).toBe(503);
+  });
+
   it("show a primary that refuses writes as ready, and name the reason", () => {
     const pool = { ...POOL, writesRefused: "HS_VAULT_FULL: 3 files are free" };
     const asked = probe(reportOf([pool]), { name: "ready", query: {}, hangMs: 100, takesPart: () => true });

@@ -131,7 +131,10 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
   }
   const [denied = "", command] = reason.split(CURE);
   if (command !== undefined) return lastingError(SUBJECT, denied, `run ${command}`, links);
-  if (needed) return lasting(`mount the share at ${directory}; do not run hotspare init to avoid this error`);
+  if (needed)
+    return lasting(
+      `${isBucket(directory) ? BUCKET_CURE : `mount the share at ${directory}`}; do not run hotspare init to avoid this error`,
+    );
   return warning(SUBJECT, `not checked from here: ${reason}`, "also run hotspare doctor on the machine of a host");
 }
 
@@ -144,7 +147,9 @@ function fitness({ unfit, directory }: Seen, { own }: DoctorFacts): readonly Fin
   const mend = unfit.includes("EROFS")
     ? "mount the share writable on this machine. Hosts go on by themselves then"
     : command === undefined
-      ? "check the share: hard links, sync, space, permissions"
+      ? isBucket(directory)
+        ? BUCKET_CURE
+        : "check the share: hard links, sync, space, permissions"
       : `run ${command}`;
   return [passingError(SUBJECT, `${directory}: ${problem}`, mend, { states: [...own].map(trouble.unmounted) })];
 }
@@ -251,10 +256,11 @@ export const memberFindings = (facts: DoctorFacts): readonly FindingLine[] =>
   facts.members.length === 0 ? [] : orOk(viewLines(facts, "members"), "members", membersRemark(facts.members).text);
 
 /**
- * Returns what brings a vault back that hosts cannot reach: its share, or the members on whose disks it lies. @param ofShare
- * the advice for a vault in a folder or bucket
+ * Returns what brings a vault back that hosts cannot reach: its share, its bucket, or the members on whose disks it lies. @param ofShare
+ * the advice for a vault in a folder
  */
-export function vaultCure({ members }: DoctorFacts, ofShare: string): string {
+export function vaultCure({ members, config }: DoctorFacts, ofShare: string): string {
+  if (isBucket(config.vault.directory)) return BUCKET_CURE;
   if (members.length === 0) return ofShare;
   const strangers = strangersHere(members);
   const missing = members.filter((one) => one.state !== "votes" && !strangers.includes(one)).map(({ id }) => id);
@@ -262,3 +268,6 @@ export function vaultCure({ members }: DoctorFacts, ofShare: string): string {
     ? `bring the missing members of the vault back: ${missing.join(" and ")}`
     : `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
 }
+
+const BUCKET_CURE =
+  "repair what the store has answered: put valid credentials where vault.s3.credentials or the environment names them, raise the quota, or bring the network back. Hosts read a credentials file again within seconds";
