@@ -166,7 +166,10 @@ function requireVacant({ pool, prepared }: PublishOptions, { store }: DiskState)
       "another import, with other rows or another schema, is not finished. Finish it with the same file and application",
     );
   }
-  throw occupied(pool, `it already has a history: slot ${head.slot}, epoch ${head.fence.epoch} of ${head.fence.owner}`);
+  throw occupied(
+    pool,
+    `it already has a history: slot ${head.slot}, epoch ${head.fence.epoch} of ${head.fence.owner}. Give the pool another id in hotspare.yaml, and import before a host starts`,
+  );
 }
 
 /** Checks the format before anything is published, because publishing gives the pool a history. */

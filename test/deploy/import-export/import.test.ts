@@ -438,7 +438,9 @@ describe("hotspare import refuses", () => {
     makeApp(app, [{ id: "t", sql: strict }]);
     expect((await importFile()).code).toBe(0);
     const { code, err } = await importFile();
-    expect(err).toMatch(/it already has a history: slot \d+, epoch 1 of host-a \(HS_IMPORT_OCCUPIED\)/);
+    expect(err).toMatch(
+      /it already has a history: slot \d+, epoch 1 of host-a\. Give the pool another id.* \(HS_IMPORT_OCCUPIED\)/,
+    );
     expect(code).toBe(69);
   });
 
