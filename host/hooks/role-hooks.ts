@@ -11,6 +11,7 @@ import type { HookMoment } from "../../shared/config/settings/hook-settings.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Random } from "../../shared/random.ts";
+import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
 import { roleOf } from "../core/replica/step.ts";
 import type { Replica } from "../replica/replica.ts";
 import { secretVariables } from "./secret-variables.ts";
@@ -24,7 +25,9 @@ export interface RoleHooksOptions {
   readonly config: Pick<Config, "file" | "cluster" | "secret" | "hooks">;
   /** Whether no hook is called now, because the cluster is a copy: they would act on what belongs to the original. */
   readonly rests: () => boolean;
-  readonly pool: Pick<Replica, "id" | "on" | "state" | "receiptDraft">;
+  readonly pool: Pick<Replica, "id" | "on" | "state" | "receiptDraft" | "read">;
+  /** Whether this host has been without the vault for so long that another one may serve. It would not learn that. */
+  readonly isCutOff: () => boolean;
   readonly call: CallHook;
   readonly clock: Clock;
   readonly random: Random;
@@ -43,6 +46,7 @@ type NotifiedRole = Exclude<HookMoment, "before-handover">;
 
 /** Maximum time that a stopping host waits for running hooks; then it kills them. */
 const STOP_MS = 5000;
+const LOOK_MS = 1000;
 
 export class RoleHooks {
   readonly #options: RoleHooksOptions;
@@ -53,6 +57,9 @@ export class RoleHooks {
   #lastNotified: NotifiedRole | null = null;
   #order: { readonly cause: string; readonly by: string } | null = null;
   #unlisten: (() => void) | null = null;
+  #watch: RepeatingTask | null = null;
+  /** Hooks were told that it is fenced, although it is primary as far as it knows. */
+  #isInDoubt = false;
 
   constructor(options: RoleHooksOptions) {
     const { config, pool } = options;
@@ -66,11 +73,15 @@ export class RoleHooks {
   start(): void {
     this.#unlisten = this.#options.pool.on("role", () => this.#onRole());
     this.#onRole("the host starts");
+    const { clock } = this.#options;
+    if (this.#hooks.length > 0)
+      this.#watch = new RepeatingTask({ clock, gapMs: LOOK_MS, work: (signal) => this.#look(signal) });
   }
 
   /** Stops reporting, after the pool has ended. Running hooks get a short time to finish. */
   async stop(): Promise<void> {
     this.#unlisten?.();
+    this.#watch?.stop();
     // The share hung, so the host left without the release that ends its role.
     if (this.#lastNotified === "primary") this.#notify("fenced", "the host stops");
     const cancel = deadline(this.#options.clock, STOP_MS, () => this.#abort.abort(new Error("the host stops")));
@@ -117,8 +128,24 @@ export class RoleHooks {
       const { order } = state.phase.takeover;
       this.#order = { cause: order.cause, by: order.orderedBy ?? this.#options.self };
     }
+    if (role === "primary" && this.#isInDoubt) return;
+    this.#isInDoubt = false;
     if (role === "taking-over" || role === "restoring" || role === this.#lastNotified) return;
     this.#notify(role, this.#causeOf(role) || cause);
+  }
+
+  /** What a hook has begun must not go on beside the next primary. */
+  async #look(signal: AbortSignal): Promise<void> {
+    const { pool, isCutOff } = this.#options;
+    if (isCutOff() && this.#lastNotified === "primary") {
+      this.#isInDoubt = true;
+      this.#notify("fenced", "it cannot reach the vault, so another host may serve");
+    }
+    if (!this.#isInDoubt || isCutOff()) return;
+    const isPrimary = await pool.read({ type: "linearizable" }, () => true).catch(() => false);
+    if (!isPrimary || signal.aborted) return;
+    this.#isInDoubt = false;
+    this.#onRole();
   }
 
   #notify(role: NotifiedRole, cause: string): void {

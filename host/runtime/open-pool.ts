@@ -130,7 +130,11 @@ export class OpenedPool {
     const { callHook: call } = dependencies.platform;
     const { random } = dependencies;
     const rests = (): boolean => now().copyOf !== null;
-    const heard = { self: own.id, config: now(), rests, pool: replica };
+    const isCutOff = (): boolean => {
+      const { ok, ageMs, readable = false } = dependencies.probe();
+      return !ok && !readable && ageMs >= now().health.storageMs && now().hosts.length > 1;
+    };
+    const heard = { self: own.id, config: now(), rests, isCutOff, pool: replica };
     this.#hooks = new RoleHooks({ ...heard, call, clock, random, log: this.#log });
     this.operations = new PoolOperations({
       self: own.id,

@@ -22,7 +22,9 @@ let told: HookEvent[];
 let answers: Map<string, (call: HookCall) => HookOutcome | Promise<HookOutcome>>;
 let hooked: RoleHooks[];
 let rests: boolean;
+let cutOff: string | null;
 beforeEach(() => {
+  cutOff = null;
   [cluster, told, answers, hooked, rests] = [new Cluster(), [], new Map(), [], false];
 });
 afterEach(async () => {
@@ -68,7 +70,7 @@ async function start(host: string, hooks: readonly HookConfig[], first = false):
 function hooksOf(pool: Replica, host: string, hooks: readonly HookConfig[]): RoleHooks {
   const config = { file: "/etc/hotspare.yaml", cluster: "shop", secret: { env: "KEY" }, hooks };
   const options = { call, rests: () => rests, clock: systemClock, random: systemRandom, log: silentLog };
-  const made = new RoleHooks({ self: parseNodeId(host), config, pool, ...options });
+  const made = new RoleHooks({ self: parseNodeId(host), config, pool, isCutOff: () => cutOff === host, ...options });
   hooked.push(made);
   return made;
 }
@@ -269,3 +271,15 @@ function clientTo(pool: Replica): PeerClient {
     close: () => undefined,
   };
 }
+
+it("a primary without its vault calls fenced, and primary again if it still serves afterwards", async () => {
+  await start("host-a", [EVERY], true);
+  const last = (): string | undefined => told.at(-1)?.event;
+  await until(() => last() === "primary");
+  told.length = 0;
+  cutOff = "host-a";
+  await until(() => last() === "fenced");
+  cutOff = null;
+  await until(() => last() === "primary");
+  expect(told.map(({ event }) => event)).toEqual(["fenced", "primary"]);
+});
