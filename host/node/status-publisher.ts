@@ -57,7 +57,8 @@ export class HostStatusPublisher {
       options;
     const isProvenBy = (beganMs: number): boolean =>
       rest !== null && clock.monotonicMs() - beganMs < rest.provenMs && scheduler.vaultTroubledMs() < beganMs;
-    const probing = { intervalMs: probeIntervalMs, timeoutMs: LATE_MS, isProvenBy };
+    const mustRead = (sinceMs: number): boolean => rest !== null && scheduler.vaultTroubledMs() > sinceMs;
+    const probing = { intervalMs: probeIntervalMs, timeoutMs: LATE_MS, isProvenBy, mustRead };
     const probe = new WriteProbe({ vault, host: self, clock, ...probing });
     if (!removed) void probe.run(this.#abort.signal);
     const outage = new VaultOutageLog(options.log);

@@ -7,7 +7,7 @@
 import { rest, type Clock } from "../clock.ts";
 import { isHotspareError, isUndurable, reasonOf } from "../errors.ts";
 import type { NodeId } from "../ids.ts";
-import { probeName } from "./layout.ts";
+import { probeName, type VaultName } from "./layout.ts";
 import { isStillReadable } from "./vault-errors.ts";
 import type { Vault } from "./vault.ts";
 
@@ -21,6 +21,8 @@ export interface WriteProbeOptions {
   readonly timeoutMs: number;
   /** Returns whether a successful write that began at that time still proves that this host can write. Default: it does not. */
   readonly isProvenBy?: (beganMs: number) => boolean;
+  /** Returns whether it must read, too: the policy of a bucket may allow writes alone. Default: it need not. */
+  readonly mustRead?: (sinceMs: number) => boolean;
 }
 
 export interface ProbeReport {
@@ -92,12 +94,15 @@ export class WriteProbe {
   }
 
   async #writeOnce(): Promise<void> {
-    const { vault, host, clock, timeoutMs } = this.#options;
+    const { vault, host, clock, timeoutMs, mustRead } = this.#options;
     const sinceMs = clock.monotonicMs();
     this.#sinceMs = sinceMs;
     try {
       await vault.hint(probeName(host), Buffer.from(JSON.stringify({ host, wallMs: clock.wallMs() })));
       this.#latencyMs = clock.monotonicMs() - sinceMs;
+      // A name that never exists, because a store tells its absence only to those who may list.
+      if (mustRead?.(this.#provenMs))
+        await vault.get(`${probeName(host)}-none` as VaultName, { offset: 0, maxBytes: 1 });
       this.#goodMs = clock.monotonicMs();
       this.#provenMs = sinceMs;
       this.#failure = this.#latencyMs > timeoutMs ? `a write took ${Math.round(this.#latencyMs)} ms` : null;

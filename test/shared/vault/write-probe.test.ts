@@ -92,3 +92,14 @@ test("the write probe stops at once, even if a call hangs", async () => {
   stop.abort();
   await running;
 });
+
+test("the write probe of a troubled bucket fails while the host may only write", async () => {
+  const options = { vault, host: "host-a" as NodeId, clock: systemClock, intervalMs: () => 1, timeoutMs: 1000 };
+  probe = new WriteProbe({ ...options, mustRead: () => true });
+  running = probe.run(stop.signal);
+  await until(() => probe.report().ok);
+  vault.always("get", { type: "EIO" });
+  await until(() => !probe.report().ok);
+  vault.heal();
+  await until(() => probe.report().ok);
+});
