@@ -282,6 +282,8 @@ export class CertificateKeeper {
     const { name, known } = found;
     if (!isBetter(known, this.#certificates.get(name)?.known, this.#authority)) return;
     this.#certificates.set(name, found);
+    // Another proxy has reached the authority, and this one may not ask it again for months.
+    this.#silence = null;
     this.#keep(found);
     logCertificate(this.#options.log, { name, from, until: new Date(known.endMs).toISOString() });
     this.#show();
