@@ -194,7 +194,8 @@ groups:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} see different primaries"
           runbook: docs/monitoring.md#proxies-disagree-for-long
       - alert: HotspareMessagesRefused
-        expr: increase(hotspare_messages_refused_total[10m]) > 10
+        # A host that starts is busy.
+        expr: increase(hotspare_messages_refused_total{code!="HS_OPERATION_BUSY"}[10m]) > 10
         for: 5m
         labels: { severity: warning }
         annotations:

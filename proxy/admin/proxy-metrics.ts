@@ -50,11 +50,16 @@ export function proxyMetrics({ register, status, state }: ProxyMetricsSource): P
     labelNames: ["code"],
     registers,
   });
+  const epochs = new Map<string, number>();
   return {
     refused: (code) => refused.inc({ code }),
     count: (note) => {
-      if (note.type !== "served" || note.phases === null) return;
-      const { pool, phases } = note;
+      if (note.type !== "served") return;
+      const { pool, epoch, phases } = note;
+      // The primary only paused.
+      const isSameTerm = epochs.get(pool) === epoch;
+      epochs.set(pool, epoch);
+      if (phases === null || isSameTerm) return;
       failovers.inc({ pool, reason: phases.cause });
       seconds.observe({ pool, phase: "detected" }, phases.detectedMs / 1000);
       seconds.observe({ pool, phase: "agreed" }, phases.agreedMs / 1000);

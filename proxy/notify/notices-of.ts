@@ -36,17 +36,22 @@ export function noticesOf(
   return { found, isMoving: all.some(({ tone }) => tone === "moving") };
 }
 
+/** What people have to do after a takeover, by its cause. */
+const AFTERWARDS: ReadonlyMap<string, string> = new Map([
+  ["clock", ". Set the clock of that machine"],
+  ["storage", ". Look at the vault on that machine"],
+]);
+
 /**
  * Returns the notice of a takeover that nobody planned; `null`: it is none.
  * @param before the host that served the pool until then; absent: this proxy does not know it
  */
 export function takeoverNotice(event: Served, before: string | undefined): Notice | null {
   const { pool, host, epoch, phases } = event;
-  if (phases === null || host === before) return null;
+  if (phases === null || host === before || epoch === 1) return null;
   // A host that stops hands its pools over, and the first takeover of all replaces nobody.
   if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
-  const rest =
-    phases.cause === "clock" ? ". Set the clock of that machine" : ", and there is nothing for you to do now";
+  const rest = AFTERWARDS.get(phases.cause) ?? ", and there is nothing for you to do now";
   return {
     about: `takeover of ${pool} in epoch ${epoch}`,
     headline: `${host} has taken ${pool} over${before === undefined ? "" : ` from ${before}`}.`,
