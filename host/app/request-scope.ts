@@ -209,7 +209,7 @@ export class RequestScope {
   #misuse(name: string | null): string | null {
     if (SAFE_METHODS.has(this.#request.method)) return `a ${this.#request.method} request must not write`;
     if (this.#reply.raw.writableEnded)
-      return "the answer was already sent. A later write takes null in place of the request";
+      return "the answer was already sent. Is a `return` missing before reply.send? A later write takes null in place of the request";
     if (!this.#names.has(name)) return null;
     return name === null
       ? 'a second write in one request needs a name, as in pool.write(request, "name", (db) => …)'

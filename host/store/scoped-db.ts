@@ -161,7 +161,9 @@ export class ScopedDb {
 
   #perform<T>(sql: string, action: () => T): T {
     if (!this.#valid)
-      throw new HotspareError("HS_WRITE_MISUSE", { reason: "db was used after the function had returned" });
+      throw withLongStacks(
+        () => new HotspareError("HS_WRITE_MISUSE", { reason: "db was used after the function had returned" }),
+      );
     if (this.#use === "write" && !this.#connection.database.isTransaction) throw transactionEndedError();
     this.#connection.authorizer.refusal = null;
     try {

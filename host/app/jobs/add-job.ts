@@ -159,7 +159,15 @@ function namingTables<Result>(name: string, insert: () => Result): Result {
   }
 }
 
+/** Results of `Date.now()`, which would be waits of some 60 years. */
+const [DATES_FROM_MS, DATES_UNTIL_MS] = [Date.UTC(2025, 0), Date.UTC(2050, 0)];
+
 function delayMsOf(name: string, after: string | number): number {
+  if (typeof after === "number" && after > DATES_FROM_MS && after < DATES_UNTIL_MS)
+    throw wrongJob(
+      name,
+      `after: found ${after}, which looks like a date. Expected is the time until then, such as 10m`,
+    );
   const ms = typeof after === "number" ? after : parseDuration(after);
   if (ms !== null && ms >= 0 && ms <= MAX_DELAY_MS) return Math.round(ms);
   throw wrongJob(name, `after: found ${after}, expected a duration such as 10m, or milliseconds, up to 100 years`);

@@ -24,7 +24,10 @@ process.on("SIGTERM", () => undefined);
 process.on("SIGINT", () => undefined);
 /** What ends the process. Its stack begins in the application, or leads there. */
 let lastError: { readonly error: string; readonly place: string | null } | null = null;
-process.on("uncaughtExceptionMonitor", (error) => (lastError = { error: reasonOf(error), place: nearestPlace(error) }));
+process.on("uncaughtExceptionMonitor", (error, origin) => {
+  const hint = origin === "unhandledRejection" ? ". Nobody awaited that promise" : "";
+  lastError = { error: `${reasonOf(error)}${hint}`, place: nearestPlace(error) };
+});
 process.on("exit", (code) => {
   const job = currentJob();
   if (job === null) return tellOnlyJob();

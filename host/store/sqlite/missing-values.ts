@@ -15,8 +15,11 @@ export class MissingValues {
   /** Returns what is missing, for people; `null`: nothing. */
   find(sql: string, parameters: readonly Parameter[]): string | null {
     const { values, names } = this.#placesOf(sql);
-    if (names.length === 0 && parameters.length >= values) return null;
     const first: unknown = parameters[0];
+    // What `Number` makes of a missing field. SQLite stores NULL for it, too.
+    if (parameters.includes(Number.NaN) || (isNamedList(first) && Object.values(first).includes(Number.NaN)))
+      return "a value is NaN";
+    if (names.length === 0 && parameters.length >= values) return null;
     const list = isNamedList(first) ? first : {};
     const found = isNamedList(first) ? parameters.length - 1 : parameters.length;
     const missing = names.filter((name) => !(name in list) && !(name.slice(1) in list));

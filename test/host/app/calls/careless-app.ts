@@ -56,6 +56,8 @@ export default (async (app, { pool }) => {
   app.post("/promise-inside", (request) => pool.write(request, () => ({ token: Promise.resolve("t") })));
   app.post("/lost-promise", async () => void unlink("/nowhere/old.png"));
   app.post("/lost-stream", async () => void createReadStream("/nowhere/a.pdf"));
+  app.get("/nan", (request) => pool.read(request, (db) => db.prepare("select ? as n").all(Number("x"))));
+  app.post("/exit", () => process.exit(1));
   app.post("/two-functions", (request) => pool.write(request, add("swapped") as never, add("second")));
   app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {

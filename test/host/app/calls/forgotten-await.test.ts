@@ -196,6 +196,7 @@ it.each([
   ["/rows", "pool.read", "await"],
   ["/ended", "pool.read", "await"],
   ["/few-names", "all(", "too few values"],
+  ["/nan", "all(", "too few values"],
 ])("the log names the line of a mistake that does not make the request fail: %s", async (path, call, what) => {
   const answer = await fetch(`${address}${path}`);
   expect(answer.status).toBe(200);
@@ -323,3 +324,10 @@ it.each(["/lost-promise", "/lost-stream"])(
     expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENOENT.*\\(HS_APP_CRASHED\\)`));
   },
 );
+
+it("a call of process.exit is named with its line", async () => {
+  await start();
+  await post("/exit").catch(() => undefined);
+  await until(() => logged.some(({ msg }) => msg.includes("process.exit")));
+  expect(logged.at(-1)?.place).toContain(placeOf("/exit", "process.exit"));
+});
