@@ -19,7 +19,7 @@ import type { Pool, ReadRun, Seen, WriteResult, WriteRun } from "./pool.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
-import type { CheckedDbs, DbUse } from "./calls/checked-dbs.ts";
+import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
 import type { SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
@@ -81,6 +81,12 @@ export class AppPool implements Pool {
     const { slips } = this.#watch;
     const trace = traceCall(WRITE);
     const run = (): Promise<WriteResult<T>> => this.#write(from, nameOrRun, namedRun);
+    const outer = CheckedDbs.present;
+    if (outer?.isWrite === true) {
+      slips.nested(placeOfCall(trace, null), outer.request);
+      // Without its trace, because no `await` is missing.
+      return this.#track("pool.write", from, () => afterOuter(outer).then(run), null);
+    }
     if (typeof from !== "string") return this.#track("pool.write", from, run, trace);
     const request = PoolCalls.present?.request ?? null;
     const runWithKey = async (): Promise<WriteResult<T>> => {
@@ -295,6 +301,13 @@ async function* whole(
   if (mark.truncated !== true) return;
   const message = `The file is too large. The limit is ${accepted} bytes: the parser of the form sets it, as \`limits.fileSize\``;
   throw new HotspareError("HS_FILE_TOO_LARGE", { accepted }, { message });
+}
+
+/** A write that another one's function begins is a commit of its own. It must not outlive the failure of that function. */
+async function afterOuter(outer: DbUse): Promise<void> {
+  await Promise.resolve();
+  if (outer.isDone !== true)
+    throw misuse("it was called inside another write, which has failed. Pass `db` to the helper");
 }
 
 function textKey(text: string, name: string | null): IdempotencyKey {

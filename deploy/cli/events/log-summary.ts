@@ -12,6 +12,7 @@ import {
   SLIP_UNUSED,
   SLIP_WAITED,
   VALUES_MISSING,
+  WRITE_NESTED,
 } from "../../../host/app/calls/slip-log.ts";
 import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
@@ -177,6 +178,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
     [EXIT_CALLED]: (fields) => mistake(`the application ends ${text(fields["node"])} by process.exit`, fields),
+    [WRITE_NESTED]: (fields) =>
+      mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>
       mistake(`SQLite took NULL for missing values of \`${text(fields["statement"])}\``, fields),

@@ -14,6 +14,8 @@ export interface DbUse {
   readonly isWrite: boolean;
   /** Method and path; `null`: the call has no request. */
   readonly request: string | null;
+  /** Whether the last run of the function has returned a value. */
+  isDone?: boolean;
 }
 
 /** One run of an application's function. */
@@ -60,6 +62,7 @@ export class CheckedDbs {
     let failure: { readonly error: unknown } | null = null;
     const outer = CheckedDbs.present;
     CheckedDbs.present = use;
+    use.isDone = false;
     try {
       value = given(this.#wrap(db, call), second);
     } finally {
@@ -75,6 +78,7 @@ export class CheckedDbs {
     const { toJSON } = (value ?? {}) as { readonly toJSON?: unknown };
     if (toJSON === refuseStatement) refuseStatement();
     if (toJSON === refuseIterator) refuseIterator();
+    use.isDone = !(value instanceof Promise);
     return value;
   }
 

@@ -11,6 +11,7 @@ export const SLIP_WAITED = "an answer waited for a call of the pool that the app
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
+export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const EXIT_CALLED = "the application has called process.exit";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
@@ -54,6 +55,12 @@ export class SlipLog {
   missed(statement: string, missing: string, place: string | null): void {
     if (!this.#isNew(place, statement)) return;
     this.#log.warn({ place, statement: statement.slice(0, MAX_LETTERS), reason: missing }, VALUES_MISSING);
+  }
+
+  /** No error, because programs may rely on it. */
+  nested(place: string | null, request: string | null): void {
+    const reason = "the two do not commit together. Pass `db` to the helper";
+    if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
   }
 
   #isNew(place: string | null, what = ""): boolean {

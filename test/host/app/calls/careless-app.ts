@@ -58,6 +58,13 @@ export default (async (app, { pool }) => {
   app.post("/lost-stream", async () => void createReadStream("/nowhere/a.pdf"));
   app.get("/nan", (request) => pool.read(request, (db) => db.prepare("select ? as n").all(Number("x"))));
   app.post("/exit", () => process.exit(1));
+  app.post("/nested/:name", (request) =>
+    pool.write(request, (db) => {
+      const { name } = request.params as { readonly name: string };
+      void pool.write(request, "inner", add(`inside ${name}`));
+      db.prepare(INSERT).run(name);
+    }),
+  );
   app.post("/two-functions", (request) => pool.write(request, add("swapped") as never, add("second")));
   app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {

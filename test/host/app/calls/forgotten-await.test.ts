@@ -94,6 +94,16 @@ it.each([
   expect(told()).toMatchObject([{ place, reason: expect.stringContaining(why) }]);
 });
 
+it("a write inside another one is named, and does not happen if that one throws", async () => {
+  expect([await post("/nested/taken"), await post("/nested/free")]).toEqual(["500", "200"]);
+  expect((await names()).filter((name) => name.startsWith("inside "))).toEqual(["inside free"]);
+  const told = logged.filter(({ place }) => place?.includes(placeOf("/nested/:name", "void pool.write")));
+  expect(told.map(({ msg }) => msg)).toContain(
+    "pool.write was called inside another write, and is a commit of its own",
+  );
+  expect(logged.filter(({ msg }) => msg.includes("did not await"))).toEqual([]);
+});
+
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(
   "a failed write without `await` makes its request fail: %s",
   async (path) => {
