@@ -113,6 +113,7 @@ class ProxyNode {
       notices: () => this.#notifier?.report() ?? null,
       issued: () => this.#certificates?.report() ?? null,
       requestsPerSecond: () => this.#day.requestsPerSecond,
+      hasOldHelper: () => this.#keeper?.hasOldHelper ?? false,
       onQuarantine: (reason) => this.#publish({ type: "quarantine", node: id, reason }),
     });
     const init = { bootId: this.#bootId, seed: random.bytes(4).readInt32LE(), own: this.#selfMonitor.state() };

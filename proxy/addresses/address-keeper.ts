@@ -135,6 +135,10 @@ export class AddressKeeper {
     this.#tick();
   }
 
+  get hasOldHelper(): boolean {
+    return this.#movers?.hasOldHelper ?? false;
+  }
+
   status(): readonly AddressStatus[] {
     const states = this.#movers?.states() ?? new Map<string, string>();
     const nowMs = this.#options.clock.monotonicMs();
@@ -150,8 +154,7 @@ export class AddressKeeper {
       const rivalProxy = rival === null ? null : proxyAt(this.#state, rival);
       const unable = unableFor(this.#state, address, nowMs, this.#rules);
       const more = { ...(rivalProxy !== null && { rivalProxy }), ...(unable.length > 0 && { unable }) };
-      const isOld = on !== null && this.#movers?.hasOldHelper === true;
-      return { ip, on, pool, holder, problem, rival, ...more, ...(isOld && { hasOldHelper: true }) };
+      return { ip, on, pool, holder, problem, rival, ...more };
     });
   }
 

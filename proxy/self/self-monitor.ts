@@ -35,6 +35,7 @@ export interface SelfMonitorOptions {
   readonly issued?: () => CertificateReport | null;
   /** `null`, and by default: it has not counted yet. */
   readonly requestsPerSecond?: () => number | null;
+  readonly hasOldHelper?: () => boolean;
   /** Called when this proxy distrusts its own clock, and with `null` when it trusts it again. */
   readonly onQuarantine: (reason: string | null) => void;
 }
@@ -89,6 +90,7 @@ export class SelfMonitor {
       ...(notices && { notices }),
       ...(issued && { issued }),
       ...(requestsPerSecond !== null && { requestsPerSecond }),
+      ...(this.#options.hasOldHelper?.() === true && { hasOldHelper: true }),
     };
   }
 

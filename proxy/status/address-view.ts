@@ -2,10 +2,7 @@
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { AddressStatus } from "./status-view.ts";
 
-export interface ClusterAddress extends Omit<
-  AddressStatus,
-  "problem" | "rival" | "rivalProxy" | "unable" | "hasOldHelper"
-> {
+export interface ClusterAddress extends Omit<AddressStatus, "problem" | "rival" | "rivalProxy" | "unable"> {
   /** Proxies that say that they have it. Several do not hear one another. */
   readonly claimants: readonly string[];
   /** Proxies that name another holder than the one here: they do not hear one another. */
@@ -16,8 +13,6 @@ export interface ClusterAddress extends Omit<
   readonly problems: readonly { readonly proxy: string; readonly reason: string }[];
   /** Other machines that use the address while a proxy has it. */
   readonly rivals: readonly AddressRival[];
-  /** Proxies whose address helper was not restarted after an upgrade. Absent: none. */
-  readonly oldHelpers?: readonly string[];
 }
 
 export interface AddressRival {
@@ -59,13 +54,11 @@ export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly
     const claimants = told.filter(({ proxy, holder }) => believed(holder) === proxy).map(({ proxy }) => proxy);
     const holder = believed(named) ?? claimants[0] ?? null;
     const heard = unable.filter((proxy) => proxy !== holder && told.every((one) => one.proxy !== proxy));
-    const oldHelpers = told.filter(({ hasOldHelper }) => hasOldHelper).map(({ proxy }) => proxy);
     return {
       ip,
       on,
       pool,
       holder,
-      ...(oldHelpers.length > 0 && { oldHelpers }),
       claimants,
       doubted: told.filter((one) => believed(one.holder) !== holder).map(({ proxy }) => proxy),
       able: told.filter(({ problem }) => problem === null).map(({ proxy }) => proxy),
@@ -132,7 +125,3 @@ export function withAnswers(
 }
 
 export const SAID_THERE = "hotspare doctor on that machine says why";
-
-export const withOldHelper = (addresses: readonly ClusterAddress[]): readonly string[] => [
-  ...new Set(addresses.flatMap(({ oldHelpers = [] }) => oldHelpers)),
-];

@@ -28,6 +28,7 @@ export const OF_PROXY = reportedFields(Observation.properties.content.anyOf[0].p
   keys: null,
   certificates: [],
   requestsPerSecond: null,
+  hasOldHelper: null,
 });
 
 type Values<Report extends TProperties, Absent> = {

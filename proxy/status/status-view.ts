@@ -141,8 +141,6 @@ const AddressStatus = Type.Object({
   rivalProxy: Type.Optional(Type.String()),
   /** Other living proxies whose machines could not take it over, by their beats. Absent: none, or an older proxy. */
   unable: Type.Optional(Type.Array(Type.String())),
-  /** The machine of the proxy that reports still runs the address helper of version 0.1.0. */
-  hasOldHelper: Type.Optional(Type.Boolean()),
 });
 export const View = Type.Object({
   cluster: Type.String(),

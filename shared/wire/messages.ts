@@ -188,6 +188,8 @@ export const Observation = Type.Object({
       issued: Type.Optional(CertificateReport),
       /** For people. Absent: the proxy has not counted yet, or is older than this field. */
       requestsPerSecond: Type.Optional(Type.Number({ minimum: 0 })),
+      /** Its machine still runs the address helper of version 0.1.0. */
+      hasOldHelper: Type.Optional(Type.Literal(true)),
     }),
   ),
 });

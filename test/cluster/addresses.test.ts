@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { assert } from "../../shared/errors.ts";
 import { until } from "../until.ts";
-import { AddressCluster, HELPER } from "./addresses/address-cluster.ts";
+import { AddressCluster, HELPER, MACHINES } from "./addresses/address-cluster.ts";
 import { whyNoLan } from "./lan.ts";
 
 const noLan = whyNoLan();
@@ -76,18 +76,18 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
       cluster = new AddressCluster();
       cluster.startAll();
       const [holder = ""] = await cluster.settled();
+      const other = MACHINES.find((machine) => machine !== holder) ?? "";
       const old = join(cluster.folder, "old-helper.pl");
       writeFileSync(old, readFileSync(HELPER, "utf8").replace("$number+ ", "$number "));
       const cure = `systemctl restart hotspare-addresses@proxy-${holder}`;
       const said = (): readonly boolean[] =>
-        [["doctor"], ["upgrade", "check"]].map((words) => cluster.command(holder, ...words).includes(cure));
+        [["doctor"], ["upgrade", "check"]].map((words) => cluster.command(other, ...words).includes(cure));
       await cluster.signal("helper", holder, "SIGTERM");
       cluster.start("helper", holder, old);
       await until(() => !said().includes(false));
       await cluster.signal("helper", holder, "SIGTERM");
       cluster.start("helper", holder);
-      await cluster.settled();
-      expect(said()).toEqual([false, false]);
+      await until(() => !said().includes(true));
     },
   );
 

@@ -371,3 +371,13 @@ describeWith(["faketime"], "a proxy whose clock is years off", () => {
     expect(nodes.log("proxy-1")).toMatch(/"event":"certificate","name":"www\.example\.org","from":"proxy-[23]"/);
   });
 });
+
+test.skipIf(!isInstalled)("a proxy forgets that it could not reach the authority when another one has", async () => {
+  let isAway = true;
+  await start({ onStep: () => (isAway ? Promise.reject(new Error("away")) : Promise.resolve()) });
+  const isTold = async (): Promise<boolean> => (await nodes.output("status")).includes("cannot be reached");
+  await until(isTold, { everyMs: 200 });
+  isAway = false;
+  await agreed();
+  await until(async () => !(await isTold()), { everyMs: 200 });
+});

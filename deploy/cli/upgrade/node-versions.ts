@@ -9,7 +9,6 @@ import type { MessageClient, SendFailure } from "../../../shared/wire/transport/
 import { releaseOf } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import type { ProtocolRange } from "../../../shared/wire/transport/protocol-range.ts";
-import { withOldHelper } from "../../../proxy/status/address-view.ts";
 import { clusterStatus } from "../cluster/cluster-status.ts";
 import { openCommandClient } from "../cluster/command-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
@@ -82,8 +81,8 @@ async function proxyVersions(
   sockets: Pick<NodeSockets, "admin" | "control">,
   { clock }: CommandContext,
 ): Promise<readonly NodeVersions[]> {
-  const { proxies, addresses } = await clusterStatus(config, { sockets, clock });
-  return proxies.map(({ id, health, version, release, node, speaks, configHash, reason }) => ({
+  const { proxies } = await clusterStatus(config, { sockets, clock });
+  return proxies.map(({ id, health, version, release, node, speaks, configHash, reason, hasOldHelper }) => ({
     id,
     kind: "proxy",
     program: version,
@@ -94,6 +93,6 @@ async function proxyVersions(
     configHash,
     pools: [],
     problem: version === null ? `${health}${reason === null ? "" : `: ${reason}`}` : null,
-    ...(withOldHelper(addresses).includes(id) && { hasOldHelper: true }),
+    ...(hasOldHelper && { hasOldHelper }),
   }));
 }

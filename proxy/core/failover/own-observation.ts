@@ -26,6 +26,7 @@ export interface SelfReport {
   readonly issued?: NonNullable<ObservationContent["issued"]>;
   /** Absent: it has not counted yet. */
   readonly requestsPerSecond?: number;
+  readonly hasOldHelper?: true;
 }
 
 export function ownObservation(
@@ -49,6 +50,7 @@ export function ownObservation(
     ...(notices && { notices }),
     ...(own.issued && { issued: own.issued }),
     ...(own.requestsPerSecond !== undefined && { requestsPerSecond: own.requestsPerSecond }),
+    ...(own.hasOldHelper && { hasOldHelper: true }),
     decisions,
   };
 }

@@ -1,6 +1,6 @@
 /** A floating address that no proxy has, one that a machine could not take over, and one that is used twice. Pure. */
 import { addressAdvice, rivalAdvice } from "../address-advice.ts";
-import { rivalText, withOldHelper, type AddressRival, type ClusterAddress } from "../address-view.ts";
+import { rivalText, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, warning, type FindingLine } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
@@ -14,7 +14,7 @@ export const addressFindings = ({ addresses, proxies }: JudgedView): readonly Fi
     ...address.rivals.map((rival) => usedTwice(address, rival)),
     ...(address.holder === null ? [unheld(address, proxies)] : unable(address)),
   ]),
-  ...withOldHelper(addresses).map(oldHelper),
+  ...proxies.filter(({ hasOldHelper }) => hasOldHelper).map(({ id }) => oldHelper(id)),
 ];
 
 function oldHelper(proxy: string): Finding {

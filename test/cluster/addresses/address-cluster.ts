@@ -15,7 +15,7 @@ import { AS_HELPER, Lan } from "../lan.ts";
 import type { Status } from "../nodes.ts";
 import type { WriterFigures } from "./writer-main.ts";
 
-const MACHINES = ["1", "2", "3"];
+export const MACHINES = ["1", "2", "3"];
 const APART = "4";
 const CLIENTS = "clients";
 export const HELPER = join(root, "deploy/systemd/address-helper.pl");

@@ -80,6 +80,7 @@ const proxyAnswer = (id: string) => ({
   certificates: [],
   issued: [],
   requestsPerSecond: null,
+  hasOldHelper: null,
   speaks: null,
   node: null,
   keys: null,

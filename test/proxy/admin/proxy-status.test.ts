@@ -6,6 +6,7 @@ import type { ProxyStatus } from "../../../proxy/status/proxy-status.ts";
 import type { ProgramReport } from "../../../shared/wire/program-report.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { gossipRules } from "../../../proxy/core/gossip/gossip-state.ts";
+import { parsePoolId } from "../../../shared/ids.ts";
 import { TUNING } from "../../tuning.ts";
 import { account, content, ORIGINS } from "../core/accounts.ts";
 import { A, B, C, fence, primary, report, RULES, World } from "../core/world.ts";
@@ -197,4 +198,16 @@ test("the status says why a host is down now, and not why it became so", () => {
   expect(shown()).toBe("down refused");
   world.after(250).tell({ type: "probeFailed", host: B, sentMs: world.nowMs, kind: "rejected" });
   expect(shown()).toMatch(/ rejected$/);
+});
+
+test("the metrics count no failover when the same primary goes on after a pause", async () => {
+  const register = new Registry();
+  const status = statusAt(new World().atWork());
+  const own = { wallAheadMs: 0, clocks: [], quarantined: null, program: "1", configHash: "c", keys: [] };
+  const { count } = proxyMetrics({ register, status: () => status, state: () => ({ own, seen: new Map() }) });
+  const phases = { cause: "missed", detectedMs: 1, agreedMs: 1, orderedMs: 1, servingMs: 1, totalMs: 4 };
+  const served = { type: "served", pool: parsePoolId("main"), host: A } as const;
+  count({ ...served, epoch: 1, phases: null });
+  for (const epoch of [1, 1, 2, 2]) count({ ...served, epoch, phases });
+  expect(await register.metrics()).toContain('hotspare_proxy_failover_total{pool="main",reason="missed"} 1');
 });

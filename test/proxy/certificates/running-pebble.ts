@@ -24,7 +24,7 @@ export interface PebbleOptions {
   readonly lifeSeconds?: number;
   /** Names that it refuses. */
   readonly refuses?: readonly string[];
-  /** Called before each request reaches it, and before each answer leaves. */
+  /** Called before each request reaches it, and before each answer leaves. If the first rejects, the connection breaks. */
   readonly onStep?: (step: string) => Promise<void>;
 }
 
@@ -84,7 +84,7 @@ export async function startPebble({
   closeSync(output);
   await until(async () => (await read(`https://${HERE}:${port}/dir`, ca)) !== null, { everyMs: 50 });
   const gate = createServer({ cert: readFileSync(cert), key: readFileSync(key) }, (asked, answer) => {
-    void pass({ asked, answer, port, ca, onStep });
+    pass({ asked, answer, port, ca, onStep }).catch(() => answer.destroy());
   });
   gate.listen(entry, HERE);
   await once(gate, "listening");
