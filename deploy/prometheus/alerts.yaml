@@ -23,6 +23,13 @@ groups:
         annotations:
           summary: "The primary of pool {{ $labels.pool }} refuses writes"
           runbook: docs/monitoring.md#writes-refused
+      - alert: HotspareProgramFails
+        expr: max by (cluster, pool) (hotspare_proxy_pool_failing) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The program of pool {{ $labels.pool }} does not answer"
+          runbook: docs/monitoring.md#program-fails
       - alert: HotspareAddressHolders
         expr: sum by (cluster, address) (hotspare_address_held) != 1
         for: 1m

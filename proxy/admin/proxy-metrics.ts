@@ -79,6 +79,15 @@ function addGauges(registers: Registry[], status: () => ProxyStatus): void {
   gauge(registers, "hotspare_proxy_pool_serving", "1 while the pool has a primary", ["pool"], (set) => {
     for (const { id, state } of status().pools) set({ pool: id }, WITH_PRIMARY.has(state) ? 1 : 0);
   });
+  gauge(
+    registers,
+    "hotspare_proxy_pool_failing",
+    "1 while the program of the pool does not answer",
+    ["pool"],
+    (set) => {
+      for (const { id, state } of status().pools) set({ pool: id }, Number(state === "failing"));
+    },
+  );
   gauge(registers, "hotspare_pool_exported", "1 while the pool is exported", ["pool"], (set) => {
     for (const { id, exported } of status().pools) set({ pool: id }, exported === null ? 0 : 1);
   });

@@ -91,7 +91,7 @@ export function programRemarks(
   host: string | null,
   trouble: string | null = null,
 ): readonly string[] {
-  if (program === null || trouble?.includes(HANGS) === true) return [];
+  if (program === null || [HANGS, STARTS_LONG].some((words) => trouble?.includes(words))) return [];
   return [...stateRemarks(program, host), ...(program.notice === undefined ? [] : [program.notice])];
 }
 
@@ -102,7 +102,7 @@ function stateRemarks(program: ProgramReport, host: string | null): readonly str
   const said = output === undefined ? "" : `; its last output: ${output}`;
   switch (state) {
     case "starts":
-      return [`its program has been starting for ${Math.round(forMs / 1000)} s${said}`];
+      return [`${STARTS_LONG} ${Math.round(forMs / 1000)} s${said}`];
     case "fails":
       return [`its program does not run${said}`];
     case "answers":
@@ -121,6 +121,15 @@ export function brokenProgram({ program, workerProblem }: Running): string | nul
   if (workerProblem !== undefined) return workerProblem;
   return program.state === "fails" ? programRemarks(program, null).join("; ") : null;
 }
+
+/** How a proxy begins to say it. */
+export const STARTS_LONG = "its program has been starting for";
+/** By then most clients have given up. */
+const LONG_START_MS = 30_000;
+
+/** Returns a remark if requests have waited for long for the start of the program; `null`: they have not. */
+export const longStart = ({ program }: Reporting): string | null =>
+  program?.state === "starts" && (program.forMs ?? 0) >= LONG_START_MS ? stateRemarks(program, null).join("; ") : null;
 
 interface Running extends Reporting {
   readonly workerProblem?: string | undefined;

@@ -4,7 +4,7 @@ import { lastingError, passingError, trouble, type FindingLine } from "./finding
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { hostsBack, isOffline } from "./silent-findings.ts";
-import { HANGS } from "../../../shared/wire/program-report.ts";
+import { HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
 import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
 
 const SUBJECT = "pools";
@@ -65,6 +65,7 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
   return pools
     .filter(({ state }) => state === "failing")
     .map(({ id, primary, trouble: why }) => {
+      if (why?.includes(STARTS_LONG) === true) return stillStarting(id, primary, why);
       const move = `hotspare switchover --pool ${id}`;
       const hangs = why?.includes(HANGS) === true;
       const advice = `${hangs ? `run ${move}` : PROGRAM_STARTS}. The log of ${primary} has its output`;
@@ -81,6 +82,17 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
         lines: [line],
       };
     });
+}
+
+function stillStarting(id: string, primary: string | null, why: string): Finding {
+  const advice = `see in the log of ${primary} what it waits for. If it makes progress, wait: another host would begin anew`;
+  const line = passingError(SUBJECT, `pool ${id} is not served: ${why}`, advice, { states: [trouble.program(id)] });
+  const look = step(
+    "See what it waits for.",
+    `The log of ${primary} has its output. If it makes progress, wait.`,
+    null,
+  );
+  return { ...bad(`The program of ${id} does not answer yet.`, `Its requests wait. ${why}`, look), lines: [line] };
 }
 
 /** The rest of an error's text is advice for the machine where it occurred. */

@@ -600,6 +600,21 @@ tests:
             exp_annotations:
               { summary: "The primary of pool main refuses writes", runbook: "docs/monitoring.md#writes-refused" }
       - { eval_time: 3m, alertname: HotspareWritesRefused, exp_alerts: [] }
+  - name: the program of a pool does not answer for a moment, and then for long
+    interval: 1m
+    input_series:
+      - {
+          series: 'hotspare_proxy_pool_failing{instance="p", job="hotspare-proxies", cluster="shop", pool="main"}',
+          values: "0 1 0 1 1 1",
+        }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: HotspareProgramFails, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: HotspareProgramFails
+        exp_alerts:
+          - exp_labels: { cluster: "shop", pool: "main", severity: "critical" }
+            exp_annotations:
+              { summary: "The program of pool main does not answer", runbook: "docs/monitoring.md#program-fails" }
   - name: no proxy has one address, two have another, one has the third, and the fourth moves
     interval: 1m
     input_series:

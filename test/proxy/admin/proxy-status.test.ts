@@ -75,6 +75,9 @@ test("the status shows a pool whose program does not start as failing until the 
   }
   expect(shown({ state: "fails" }).pools[0]?.state).toBe("failing");
   expect(shown({ state: "starts" }).pools[0]?.state).toBe("serving");
+  const late = shown({ state: "starts", forMs: 30_000, output: "waiting for redis" });
+  expect(late.pools[0]).toMatchObject({ state: "failing", trouble: expect.stringContaining("waiting for redis") });
+  expect(pageOf(late)).toContain("The program of main does not answer yet.");
   expect(shown({ state: "answers" }, "the program keeps a lock").pools[0]?.state).toBe("serving");
 });
 

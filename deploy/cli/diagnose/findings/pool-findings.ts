@@ -2,7 +2,7 @@
 import { hangProblemOf } from "../../../../shared/wire/eligibility.ts";
 import { maintenanceAt } from "../../../../shared/formats/revisions/decisions.ts";
 import { slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
-import { failureText, programRemarks, slowStart } from "../../../../shared/wire/program-report.ts";
+import { failureText, longStart, programRemarks, slowStart } from "../../../../shared/wire/program-report.ts";
 import type { PoolReport } from "../../../../shared/wire/reports.ts";
 import { formatTime } from "../../../../shared/runtime/output/time-text.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
@@ -61,6 +61,7 @@ function programs(facts: DoctorFacts): readonly FindingLine[] {
   return reportedPools(facts).flatMap(({ host, pool, serving, program, workerProblem }) => {
     // Another finding says why it does not run.
     if (!serving || program === undefined || (program.state !== "answers" && workerProblem !== undefined)) return [];
+    if (longStart({ program }) !== null) return [];
     const waitMs = facts.config.pools.find(({ id }) => id === pool)?.park.waitMs;
     const slow = waitMs === undefined ? null : slowStart(program, waitMs);
     const text = `pool ${pool}: ${programRemarks(program, host).join("; ")}`;
