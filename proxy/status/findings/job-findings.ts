@@ -38,4 +38,4 @@ function cureOf({ jobs = null }: PoolStatus): string {
 const ALONE = "wait, or stop that one with hotspare jobs --cancel-running <name> if the others are urgent";
 const BUSY = `${CHECK_FIRST}. Then hotspare jobs shows what runs, and for how long. If it hangs, stop it with hotspare jobs --cancel-running <name>`;
 const UNKNOWN =
-  "run a version of the application that has these jobs. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";
+  "run a version of the application that has these jobs, and exports its `worker`. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";
