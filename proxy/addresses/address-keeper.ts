@@ -64,6 +64,8 @@ export interface Service {
   readonly allRouted: boolean;
   /** `null`: no pool has a host. */
   readonly writer: Writer | null;
+  /** Grows when a pool gets another primary. */
+  readonly epochs: number;
 }
 
 export interface AddressKeeperOptions extends AddressParts {
@@ -320,7 +322,7 @@ export class AddressKeeper {
   }
 
   #tellOwn(): void {
-    this.#tell({ type: "own", fitness: this.#fitness(), writer: this.#options.service().writer });
+    this.#tell({ type: "own", fitness: this.#fitness(), ...this.#options.service() });
   }
 
   #tell(event: HolderEvent): void {

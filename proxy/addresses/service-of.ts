@@ -19,6 +19,7 @@ export function serviceOf(state: ProxyState, self: NodeId, accepts: boolean): Se
     someRouted: routed.size > 0,
     allRouted: allPoolsRouted(state) && !isStranded,
     writer,
+    epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };
 }
 

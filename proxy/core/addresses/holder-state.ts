@@ -88,6 +88,8 @@ export interface HolderPeer {
   readonly gapMs: number;
   /** Since when `routed` has been as it is. */
   readonly routedMs: number;
+  /** When this proxy last saw a pool get another primary while it heard that one. Absent: never. */
+  readonly movedMs?: number | undefined;
 }
 
 export interface HolderRules {
@@ -100,6 +102,8 @@ export interface HolderRules {
 
 export interface HolderState {
   readonly own: HolderFitness;
+  /** The sum of the epochs of all pools; `null`: not known yet. */
+  readonly epochs: number | null;
   /** When its host last wrote to the vault; `null`: it has no host. */
   readonly wroteMs: number | null;
   /** Until when it had a host that could write to the vault. */
@@ -140,6 +144,7 @@ const UNFIT: HolderFitness = { ready: false, routed: false, leaving: false, shar
 
 export const newHolderState = (nowMs: number): HolderState => ({
   own: UNFIT,
+  epochs: null,
   wroteMs: null,
   writerMs: Number.NEGATIVE_INFINITY,
   idleMs: Number.POSITIVE_INFINITY,
@@ -164,8 +169,8 @@ export const newHolderState = (nowMs: number): HolderState => ({
  * Returns how long that proxy may be silent. When a pool is served again, a proxy sends all requests that have waited at
  * once, and its beats come late. To take its address then would break just those requests.
  */
-export function silentLimitMs({ gapMs, isRefused, report, heardMs, routedMs }: HolderPeer): number {
+export function silentLimitMs({ gapMs, isRefused, report, heardMs, routedMs, movedMs = routedMs }: HolderPeer): number {
   if (isRefused) return REFUSED_MS;
-  const mayBeBusy = !report.routed || heardMs - routedMs < MAX_SILENT_MS;
+  const mayBeBusy = !report.routed || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
   return mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs));
 }

@@ -26,7 +26,7 @@ import {
 
 export type HolderEvent =
   | { readonly type: "tick" }
-  | { readonly type: "own"; readonly fitness: HolderFitness; readonly writer: Writer | null }
+  | { readonly type: "own"; readonly fitness: HolderFitness; readonly writer: Writer | null; readonly epochs: number }
   | { readonly type: "beat"; readonly from: NodeId; readonly report: HolderReport }
   /** That proxy's process does not run, says its machine. */
   | { readonly type: "refused"; readonly proxy: NodeId }
@@ -161,6 +161,7 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
         ...state,
         own: event.fitness,
         ...withWriter(state, event.writer, nowMs),
+        ...withEpochs(state, event.epochs, nowMs),
         routedMs: sinceMs(state.own, event.fitness, state.routedMs, nowMs),
       };
     case "beat":
@@ -180,6 +181,15 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
       };
     }
   }
+}
+
+/** A planned handover may be over between two beats, so no beat tells that the requests of a peer have waited. */
+function withEpochs(state: HolderState, epochs: number, nowMs: number): Pick<HolderState, "epochs" | "peers"> {
+  if (epochs <= (state.epochs ?? epochs)) return { epochs, peers: state.peers };
+  const peers = [...state.peers].map(
+    ([id, peer]) => [id, isSilent(state, id, nowMs) ? peer : { ...peer, movedMs: nowMs }] as const,
+  );
+  return { epochs, peers: new Map(peers) };
 }
 
 /** A host notices late that it cannot write, and then says since when. */
@@ -215,6 +225,7 @@ function withBeat(
     isRefused: false,
     gapMs: before === undefined ? FIRST_GAP_MS : gapAfter(before, nowMs),
     routedMs: before === undefined ? nowMs : sinceMs(before.report, report, before.routedMs, nowMs),
+    movedMs: before?.movedMs,
   };
   const terms = new Map(state.terms);
   for (const { address, term } of report.claims) terms.set(address, Math.max(term, terms.get(address) ?? 0));

@@ -36,7 +36,7 @@ function start(): AddressKeeper {
     keys,
     env: process.env,
     dialHelper: () => dialPath(socket),
-    service: () => ({ accepts: true, offline: false, someRouted: true, allRouted: true, writer: writer() }),
+    service: () => ({ accepts: true, offline: false, someRouted: true, allRouted: true, writer: writer(), epochs: 1 }),
     hasConnections,
     hardwareOf,
     onEvent: () => undefined,

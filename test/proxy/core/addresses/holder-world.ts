@@ -42,6 +42,8 @@ interface Beat {
 
 export class HolderWorld {
   nowMs = 1000;
+  /** Of all pools together. */
+  epochs = 1;
   /** Percentage of lost beats. */
   loss = 0;
   /** Proxies that reach nobody. */
@@ -128,7 +130,7 @@ export class HolderWorld {
         const { ready, routed, serves, writes, leaving, shares, able } = proxy;
         if (writes && this.nowMs - proxy.wroteMs >= PROBE_MS) proxy.wroteMs = this.nowMs;
         const writer = serves ? { writes: this.nowMs - proxy.wroteMs < LATE_MS, wroteMs: proxy.wroteMs } : null;
-        this.#tell(id, { type: "own", fitness: { ready, routed, leaving, shares, able }, writer });
+        this.#tell(id, { type: "own", fitness: { ready, routed, leaving, shares, able }, writer, epochs: this.epochs });
         this.#tell(id, { type: "tick" });
         this.#send(id);
       }

@@ -48,7 +48,7 @@ describe("the holder of a floating address", () => {
     const fitness = { ready: true, routed: true, leaving: false, shares: [], able: [address] };
     const beat = (from: NodeId, term: number) =>
       ({ type: "beat", from, report: { ...fitness, claims: [{ address, term }] } }) as const;
-    const own = stepHolders(newHolderState(0), { type: "own", fitness, writer: null }, 0, rules);
+    const own = stepHolders(newHolderState(0), { type: "own", fitness, writer: null, epochs: 1 }, 0, rules);
     const heard = stepHolders(own, beat(SECOND, 3), 10, rules);
     const leaving = { ...beat(SECOND, 3).report, leaving: true };
     const claiming = stepHolders(heard, { type: "beat", from: SECOND, report: leaving }, 300, rules);
@@ -323,6 +323,17 @@ describe("the holder of a floating address", () => {
       expect(world.takeovers).toEqual([]);
     },
   );
+
+  it("does not change while it sends the requests that have waited, after a handover that no beat has shown", () => {
+    const world = settled();
+    world.run(10_000);
+    world.pause(FIRST);
+    world.epochs += 1;
+    world.run(800);
+    world.resume(FIRST);
+    world.run(CALM_MS);
+    expect(world.takeovers).toEqual([]);
+  });
 
   it("changes when it alone has no host", () => {
     const world = settled();
