@@ -1,6 +1,7 @@
 /** Counts the indexed rows of a full-text table or an R-Tree. The application's triggers fill these tables, so they are not copied. */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { digestRows } from "../../../host/store/state-hash.ts";
 
 export function countDerived(database: DatabaseSync, table: string): number {
   // A full-text table without its own texts would return the row count of the table that has them.
@@ -8,4 +9,16 @@ export function countDerived(database: DatabaseSync, table: string): number {
   const isText = database.prepare("select 1 from sqlite_schema where name = ? collate nocase").get(sizes) !== undefined;
   const counted = quoteName(isText ? sizes : table);
   return Number(database.prepare(`select count(*) as n from main.${counted}`).get()?.["n"]);
+}
+
+/**
+ * Returns a hash of the texts that a full-text table keeps itself, whatever their order; `null`: it keeps none. A program may
+ * have written some that no trigger makes again.
+ */
+export function digestTexts(database: DatabaseSync, name: string): string | null {
+  const content = `${name}_content`;
+  const columns = database.prepare("select name from pragma_table_info(?) where name glob 'c[0-9]*'").all(content);
+  if (columns.length === 0) return null;
+  const list = columns.map((column) => quoteName(String(column["name"]))).join(", ");
+  return digestRows(database, `select ${list} from main.${quoteName(content)} order by ${list}`).hash;
 }

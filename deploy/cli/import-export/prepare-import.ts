@@ -25,7 +25,7 @@ import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { openStore } from "../../../host/store/sqlite-store.ts";
 import { digestRows } from "../../../host/store/state-hash.ts";
 import { copyCounters } from "./copy-counters.ts";
-import { countDerived } from "./count-derived.ts";
+import { countDerived, digestTexts } from "./count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
 import { matchTables, type MatchedTable } from "./match-tables.ts";
@@ -228,9 +228,15 @@ class Rehearsal {
   #requireDerived(name: string): void {
     const { source } = this.#options;
     const [found, made] = [countDerived(source.database, name), countDerived(this.#state.database, name)];
-    if (found === made) return;
+    const accept = `Use --without ${name} to accept those`;
+    if (found !== made)
+      throw source.refusal(
+        `the virtual table ${name} has ${found} rows, but the application's triggers made ${made}. ${accept}`,
+      );
+    const [texts, madeTexts] = [digestTexts(source.database, name), digestTexts(this.#state.database, name)];
+    if (texts === null || madeTexts === null || texts === madeTexts) return;
     throw source.refusal(
-      `the virtual table ${name} has ${found} rows, but the application's triggers made ${made}. Use --without ${name} to accept those`,
+      `the virtual table ${name} has other values than the application's triggers made. ${accept}, or keep the values in an ordinary table`,
     );
   }
 

@@ -181,6 +181,9 @@ describe("hotspare import", () => {
     // Each module is loaded only once, so this needs another file.
     const whole = pool.path("whole.mjs");
     makeApp(whole, [{ id: "all", sql: tables + triggers }]);
+    const edited = pool.path("edited.db");
+    makeFile(edited, `${tables} ${triggers} insert into t (v) values ('apple'); update f set v = 'by the program'`);
+    expect((await pool.run("import", edited, "--app", whole)).err).toContain("the virtual table f has other values");
     expect((await pool.run("import", source, "--app", whole)).err).toBe("");
     expect(await restored("select rowid as id from f where f match 'pear'")).toEqual([{ id: 2 }]);
   });
