@@ -22,7 +22,7 @@ export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours
     nodeTable(shown),
     poolTable(shown),
     formatTable(),
-    stepLines(plan.steps),
+    ...(plan.steps.length === 0 && obstacles.length > 0 ? [] : [stepLines(plan.steps)]),
     ...(obstacles.length === 0 ? [] : [["obstacles:", ...obstacles].join("\n")]),
   ].join("\n\n");
 }
@@ -41,9 +41,13 @@ function nodeTable({ nodes, own }: UpgradeShown): string {
   return plainTable(["node", "role", "program", "Node.js", "protocol", "records", "configuration", "remarks"], rows);
 }
 
+/** More names would hide the other columns. */
+const MAX_NAMES = 3;
+
 function roleText({ kind, pools }: NodeVersions): string {
   if (kind === "proxy") return "proxy";
-  return pools.map(({ pool, role }) => `${role} of ${pool}`).join(", ");
+  if (pools.length <= MAX_NAMES) return pools.map(({ pool, role }) => `${role} of ${pool}`).join(", ");
+  return [...Map.groupBy(pools, ({ role }) => role)].map(([role, all]) => `${role} of ${all.length}`).join(", ");
 }
 
 function remarkOn({ problem, node, kind }: NodeVersions, own: OwnVersions): string {
