@@ -11,7 +11,7 @@ import { existsSync, realpathSync, statSync, writeFileSync, type Dirent } from "
 import { basename, join, sep } from "node:path";
 import type { ProgramHealth } from "./program-health.ts";
 import type { ProgramProcess } from "./program-process.ts";
-import { databasesOpenIn, isDatabase, isOfKernel, processesBelow } from "./program-problem.ts";
+import { adviceToMove, databasesOpenIn, isDatabase, isOfKernel, processesBelow } from "./program-problem.ts";
 import { entriesIn, linkOf } from "../../../shared/local-files.ts";
 
 export interface MisplacedOptions {
@@ -44,6 +44,8 @@ const FILE_LOOK_MS = 1000;
 export class MisplacedData {
   readonly #options: MisplacedOptions;
   #looks = 0;
+  /** Whether a request has changed the data folder. Until then a database there may be one that an older version used. */
+  #hasWritten = false;
   #fileLooks = 0;
   /** By the clock of the file system. */
   #lookedMs = Number.NEGATIVE_INFINITY;
@@ -83,6 +85,7 @@ export class MisplacedData {
    * @param hasWritten whether the data folder has changed meanwhile
    */
   find(beganMs: number, hasWritten: boolean): string | null {
+    this.#hasWritten ||= hasWritten;
     const problem = hasWritten || !this.#seeksDatabase ? null : this.#findDatabase(beganMs);
     if (problem === null && this.#fileLooks < MAX_LOOKS && beganMs - this.#lookedMs >= FILE_LOOK_MS)
       this.#findFile(beganMs);
@@ -90,7 +93,7 @@ export class MisplacedData {
   }
 
   get #seeksDatabase(): boolean {
-    return !this.#options.folder.hasDatabase && this.#looks < MAX_LOOKS;
+    return (!this.#options.folder.hasDatabase || !this.#hasWritten) && this.#looks < MAX_LOOKS;
   }
 
   #findFile(beganMs: number): void {
@@ -117,12 +120,16 @@ export class MisplacedData {
     const own = ownPlace(folder.path);
     const isWritten = (file: string): boolean =>
       !file.startsWith(own) && [file, `${file}-wal`].some((one) => timeOf(one) >= beganMs);
-    const found = databasesOpenIn(program.pid).find(isWritten) ?? this.#changedSince(beganMs, isWritten);
+    const open = databasesOpenIn(program.pid);
+    const isAbandoned = !open.some((file) => file.startsWith(own));
+    const found = folder.hasDatabase
+      ? open.find((file) => isAbandoned && isWritten(file))
+      : (open.find(isWritten) ?? this.#changedSince(beganMs, isWritten));
     if (found === undefined) {
       this.#looks += 1;
       return null;
     }
-    const problem = `the program keeps its data in ${found}, which other hosts do not have. Let it use $DATA/${basename(found)}, and move the file there`;
+    const problem = `the program keeps its data in ${found}, which other hosts do not have. ${adviceToMove(found, folder.path)}`;
     health.found(problem, PROBLEM_MS);
     return problem;
   }

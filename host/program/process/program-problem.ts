@@ -3,7 +3,7 @@
  * log and `hotspare status` that also says what to change; `null`: nothing was found.
  */
 import { closeSync, constants, existsSync, openSync, readSync, realpathSync } from "node:fs";
-import { basename, sep } from "node:path";
+import { basename, join, sep } from "node:path";
 import type { ProgramProcess } from "./program-process.ts";
 import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 
@@ -45,10 +45,18 @@ export function problemOfDatabase(pid: number, data: string, hasDatabase = false
   const folder = existsSync(data) ? realpathSync(data) : data;
   const [other, ...more] = databasesOpenIn(pid, (file) => !file.startsWith(`${folder}${sep}`));
   if (other === undefined) return null;
-  const move = `Let it use $DATA/${basename(other)}, and move the file there${existsSync(`${other}-wal`) ? ", with its -wal" : ""}`;
+  const move = adviceToMove(other, data);
   if (!hasDatabase) return `the program has no database in ${data}, but ${other} open. ${move}`;
   const names = `${[other, ...more.slice(0, MORE_NAMES)].join(", ")}${more.length > MORE_NAMES ? ", …" : ""}`;
   return `the program has ${names} open, which is not in ${data}, so a takeover leaves it behind. ${move}`;
+}
+
+/** For a database outside of `data`. */
+export function adviceToMove(file: string, data: string): string {
+  const use = `Let it use $DATA/${basename(file)}`;
+  if (existsSync(join(data, basename(file))))
+    return `${use}, which has the data of the pool. Do not move the other file over it: copy the rows that you need`;
+  return `${use}, and move the file there${existsSync(`${file}-wal`) ? ", with its -wal" : ""}`;
 }
 
 /** Returns the databases to which the program may write. It may read what is installed on each machine. */

@@ -131,3 +131,21 @@ test("an upload beside the code is named although another write has just been lo
   misplaced.find(beganMs, true);
   expect(noticed).toEqual([expect.stringContaining("cat.png")]);
 });
+
+test.each([
+  ["no longer opens the one in its data folder", "", expect.stringContaining("keeps its data in")],
+  [
+    "also has one in its data folder open",
+    `globalThis.own = (() => { ${open("data/own.db")} ${WRITE} return db; })();`,
+    null,
+  ],
+])("a write to a database elsewhere, by a server that %s", async (_, before, problem) => {
+  const ask = await start(`${before} ${open("db/shop.db")}`, WRITE);
+  expect(await ask(true)).toEqual(problem);
+});
+
+test("the cure for a database elsewhere does not overwrite the one of the pool", async () => {
+  writeFileSync(join(data, "shop.db"), "");
+  const ask = await start(open("db/shop.db"), WRITE);
+  expect(await ask(true)).toContain("Do not move the other file over it");
+});

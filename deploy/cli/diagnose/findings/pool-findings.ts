@@ -39,7 +39,7 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
     const mend =
       program === undefined
         ? `correct that file; the worker then starts by itself. The log of ${host} has the whole error`
-        : `${PROGRAM_STARTS}. The log of ${host} has its output`;
+        : `${program.state === "answers" ? `correct that, and start the program anew with hotspare switchover --pool ${pool}` : PROGRAM_STARTS}. The log of ${host} has its output`;
     return [lastingError(SUBJECT, `pool ${pool} at ${host}: ${workerProblem}`, mend)];
   });
 }
