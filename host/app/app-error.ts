@@ -2,6 +2,7 @@
  * Converts errors of handlers, hooks and Fastify to problem documents with stable codes. An unexpected error becomes
  * HS_INTERNAL: the client does not see its text, and the log has it.
  */
+import { Readable } from "node:stream";
 import { STATUS_CODES } from "node:http";
 import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
@@ -18,6 +19,8 @@ const MISTAKES: ReadonlySet<string> = new Set([
   "HS_WRITE_DENIED",
   "HS_WRITE_MISUSE",
   "HS_JOB_INVALID",
+  // No mistake of the application, but nothing else tells of it.
+  "HS_FILE_DAMAGED",
 ]);
 
 /** Fastify's error handler. `isLogged`: operators know of the error already. */
@@ -32,12 +35,21 @@ export function sendErrorResponse(
   const hasLeft = request.raw.errored !== null && request.raw.errored === error;
   const isOfApplication = !isHotspareError(error) || MISTAKES.has(error.code);
   const err = resultTooLarge(error) ?? (problem.status >= 500 && isOfApplication ? error : NONE);
-  if (err !== NONE && !hasLeft && !isLogged) {
-    const { method, url: path, headers } = request;
-    const place = nearestPlace(error);
-    request.log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
-  }
+  if (err !== NONE && !hasLeft && !isLogged) logFailure(request, err, nearestPlace(error));
   sendProblem(reply, problem);
+}
+
+/** After the head has left, Fastify only breaks the connection when the stream of an answer fails. */
+export function logLateFailure(payload: unknown, request: FastifyRequest, { raw }: FastifyReply): void {
+  if (!(payload instanceof Readable)) return;
+  payload.once("error", (error) => {
+    // A client that left has ended the stream itself.
+    if (raw.headersSent && !raw.destroyed) logFailure(request, error, nearestPlace(error));
+  });
+}
+
+function logFailure({ log, method, url: path, headers }: FastifyRequest, err: unknown, place: string | null): void {
+  log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
 }
 
 /** An application may throw anything, also `null`. */

@@ -30,7 +30,7 @@ import type { PoolAccess } from "../commit/pool-access.ts";
 import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
-import { sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
+import { logLateFailure, sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
@@ -214,6 +214,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   });
   fastify.addHook("onSend", (request, reply, payload, done) => {
     const scope = pool.scopeOf(request);
+    logLateFailure(payload, request, reply);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope === null || (!scope.mustWait && !isHeld(reply))) return done(null, finish());

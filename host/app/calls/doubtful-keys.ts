@@ -10,8 +10,9 @@ export interface DoubtfulKey {
   readonly reason: string;
 }
 
-/** What JavaScript makes of a missing value or an object in a text, and Fastify's `request.id`. */
-const OF_NOTHING = /\bundefined\b|\[object \w+\]/;
+/** What JavaScript makes of a missing value or an object in a text. */
+export const OF_NOTHING = /\bundefined\b|\[object \w+\]/;
+/** Fastify's `request.id`. */
 const REQUEST_ID = /^req-[0-9a-z]+$/;
 const MAX_PLACES = 1000;
 

@@ -1,5 +1,6 @@
 /** Adds a job in the commit that needs it, so that it exists exactly if the commit does. */
 import { parseDuration } from "../../../shared/config/settings/duration.ts";
+import { OF_NOTHING } from "../calls/doubtful-keys.ts";
 import { jsonText } from "../../store/json-text.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import type { Query } from "../app-worker.ts";
@@ -95,9 +96,22 @@ function readNew(name: unknown, data: unknown, options: JobOptions): NewJob {
 function readKey(name: string, key: unknown): string | null {
   if (key === undefined) return null;
   const isUsable = (typeof key === "string" && key !== "") || (typeof key === "number" && Number.isFinite(key));
+  if (typeof key === "string" && OF_NOTHING.test(key)) warnOfKey(name, key);
   if (isUsable) return String(key);
   const found = key === "" ? "an empty text" : key === null ? "null" : `a value of type ${typeof key}`;
   throw wrongJob(name, `key: found ${found}, expected a text`);
+}
+
+const warned = new Set<string>();
+const MAX_WARNED = 100;
+
+/** No error, because the text may come from a user. This code has no log, so it writes to the output of the process. */
+function warnOfKey(name: string, key: string): void {
+  if (warned.has(name) || warned.size >= MAX_WARNED) return;
+  warned.add(name);
+  process.emitWarning(
+    `the key ${JSON.stringify(key)} of job ${name} lacks a value, and a second job with it is not added`,
+  );
 }
 
 interface NewJob {

@@ -122,7 +122,7 @@ export class AppWorkerSlot {
       onNotice: (notice) => void this.#onNotice(started, notice),
       onMessage: (message) => this.#onMessage(started, message),
       onOutput: (line) => {
-        this.#log.info({}, line);
+        this.#log.info({ program: true }, line);
         this.#error.hear(line);
       },
       onEnded: (how) => this.#onEnded(how),

@@ -65,6 +65,17 @@ export default (async (app, { pool }) => {
       db.prepare(INSERT).run(name);
     }),
   );
+  app.post("/export", (_request, reply) =>
+    reply.send(
+      Readable.from(
+        (async function* lines() {
+          yield "id\n";
+          await new Promise((resolve) => setTimeout(resolve, 20));
+          throw new TypeError("b is null");
+        })(),
+      ),
+    ),
+  );
   app.post("/two-functions", (request) => pool.write(request, add("swapped") as never, add("second")));
   app.post("/long-result", (request) => pool.write(request, () => "x".repeat(2_000_000)));
   app.post("/key", async () => {

@@ -248,6 +248,13 @@ it.each([
   expect(failed?.err?.message).toContain(advice);
 });
 
+it("the log names the line at which the stream of an answer fails after its first piece", async () => {
+  expect(await post("/export")).toBe("broken");
+  await until(() => logged.some(({ msg }) => msg === "a request failed"));
+  const place = expect.stringContaining(placeOf("/export", "throw"));
+  expect(logged).toMatchObject([{ path: "/export", place, err: { message: "b is null" } }]);
+});
+
 it("an answer that has begun is cut off when a write without `await` fails", async () => {
   expect(await post("/stream")).toBe("broken");
   expect(missing()).toHaveLength(1);

@@ -1,5 +1,5 @@
 /** Mistakes in the definition of jobs and in what is given to them: each has an error that names what is accepted. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { newJob, runJobs, type Job, type JobOptions } from "../../../../host/api/public.ts";
 
 const run = (): void => undefined;
@@ -53,4 +53,11 @@ test.each<readonly [string, unknown, object, string]>([
   ["mail", null, { priority: 0.5 }, "priority: found 0.5, expected a whole number"],
 ])("a job %o with the data %o and the options %o is not added", (name, data, options, reason) => {
   expect(() => newJob(name, data, options as JobOptions)).toThrow(reason);
+});
+
+test("a key that lacks a value is accepted with one warning", () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+  for (const key of ["mail-7", "mail-undefined", "mail-undefined"]) newJob("mail", null, { key });
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('"mail-undefined" of job mail lacks a value')]]);
+  warn.mockRestore();
 });
