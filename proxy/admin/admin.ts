@@ -21,6 +21,8 @@ import type { Clock } from "../../shared/clock.ts";
 import type { DayHistory } from "../status/day-history.ts";
 import type { EventLog } from "../status/event-log.ts";
 import { UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
+// Not on demand: an upgrade may have replaced its file by then.
+import { answerPage } from "./page/answer-page.ts";
 import type { PageParts } from "./page/overview-page.ts";
 import { withRelativeLinks } from "./relative-links.ts";
 import { answerProbe, type ProbeOptions } from "./health-endpoints.ts";
@@ -128,7 +130,7 @@ export class Admin {
     const { status, eventLog, day, pages, actions, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     if (path === "/" && this.#overview !== null && nowMs < this.#overview.untilMs) return this.#overview.reply;
-    const reply = openPage(path, {
+    const reply = answerPage(path, {
       status: status(),
       events: eventLog.since(0),
       operations: actions?.past() ?? [],
@@ -182,12 +184,6 @@ const PROBES: ReadonlySet<string> = new Set(["/live", "/ready"]);
 
 const isAction = (path: string): boolean => path.startsWith(ACTIONS) || SIGNING.has(path);
 const isPage = (path: string): boolean => path === "/" || PAGE_FILES.has(path) || path.startsWith(`${PAGE}takeover/`);
-
-/** Loads the page when somebody looks at it. */
-async function openPage(path: string, parts: PageParts): Promise<Reply | null> {
-  const { answerPage } = await import("./page/answer-page.ts");
-  return answerPage(path, parts);
-}
 
 /** Returns whether the sender is on this machine. */
 function isNear({ socket: { remoteAddress = "", localAddress = "" } }: IncomingMessage): boolean {

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { runProxy } from "../../../proxy/main.ts";
 import { takePredecessor } from "../../../proxy/successor/predecessor.ts";
-import { reasonOf } from "../../../shared/errors.ts";
+import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 import type { AdminActions } from "../../../proxy/admin/admin.ts";
 import type { DrillTimerOptions } from "../../../proxy/drills/drill-timer.ts";
@@ -29,7 +29,7 @@ export function proxyCommand(command: Command, context: CommandContext): void {
       let loading: Promise<Actions> | null = null;
       let loaded: Actions | null = null;
       const load = async (): Promise<Actions> => {
-        const { Actions: Loaded } = await import("../../admin/actions.ts");
+        const { Actions: Loaded } = await import("../../admin/actions.ts").catch(replaced);
         return (loaded = new Loaded({ config, context }));
       };
       const actions: AdminActions = {
@@ -54,4 +54,12 @@ export function proxyCommand(command: Command, context: CommandContext): void {
       }
     },
   );
+}
+
+/** An upgrade has taken the files of this process away. */
+function replaced(cause: unknown): never {
+  if ((cause as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw cause;
+  const reason =
+    "the files of Hotspare were replaced since this proxy began: reload or restart it, or use the command line";
+  throw new HotspareError("HS_USAGE", { reason }, { cause });
 }
