@@ -120,7 +120,11 @@ export function vaultEvents(before: HostHealth, after: HostHealth): ChangeEvent[
 const isAway = ({ writesSinceMs, report }: HostHealth): boolean =>
   report !== null &&
   writesSinceMs === null &&
-  ((report.body.probe.ok && !isTooBusyToWrite(report.body)) || isVaultAway(report.body.probe));
+  ((report.body.probe.ok && !isTooBusyToWrite(report.body) && !hasLeft(report.body)) || isVaultAway(report.body.probe));
+
+/** A host that stops writes no more probes, and may wait for its last requests for some seconds. */
+const hasLeft = ({ pools }: HostReport): boolean =>
+  pools.length > 0 && pools.every(({ role }) => role === "fenced" || role === "offline");
 
 export function quarantineEvents(before: HostHealth, { host, report }: HostHealth): ChangeEvent[] {
   const reason = report?.body.quarantined ?? null;

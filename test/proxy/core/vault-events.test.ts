@@ -53,3 +53,10 @@ test("a proxy does not blame the vault for a host whose main thread stands still
   expect(told(stale(7000))).toEqual([]);
   expect(told(stale(5))).toEqual([false]);
 });
+
+test("a proxy does not blame the vault for a host that stops, and waits for its last request", () => {
+  const world = heard(new World().atWork(), wrote);
+  world.effects = [];
+  world.after(250).heard(B, report(B, { fence: fence(A, 1), role: "fenced" }, { probe: { ...wrote, ageMs: 8000 } }));
+  expect(told(world)).toEqual([]);
+});

@@ -140,7 +140,7 @@ function refusalFinding(
       return passingError(
         SUBJECT,
         `${id} does not answer at ${at}: ${reason}`,
-        `start ${id} and check its log, or ${FIREWALL}`,
+        `start ${id} and check its log, or ${FIREWALL}. If this address is new in the file, restart ${id}`,
         // Without the vault or its data folder a host ends at its start.
         {
           states: [trouble.node(id)],
@@ -241,4 +241,5 @@ function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorF
   ];
 }
 
-const STRANGER = "check which process listens there, and the certificate of tls.admin";
+const STRANGER =
+  "if `admin` or tls.admin was changed in the file, restart the proxy. Otherwise check which process listens there, and the certificate of tls.admin";
