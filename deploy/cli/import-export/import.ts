@@ -187,12 +187,16 @@ const problemLines = ({ type, name, reason, suggestion }: SchemaProblem): readon
   ...(suggestion === null ? [] : [`  instead: ${suggestion}`]),
 ];
 
+const WITHOUT_FILES =
+  "The database names stored files, but their contents stay in the old vault, so downloads will fail. To move a pool with its files, use hotspare pool export and pool attach; see docs/pools.md";
+
 function tell(
   { tables, absent, records }: PreparedImport,
   published: PublishedImport | null,
   { place, options, context }: { place: Place; options: ImportOptions; context: CommandContext },
 ): void {
   const { pool, host } = place;
+  if (tables.some(({ name, rows }) => name === "file_contents" && rows > 0)) context.warn(WITHOUT_FILES);
   const counted = tables.map(({ name, rows, hash }) => ({ name, rows, hash }));
   if (options.json) {
     return context.print(JSON.stringify({ pool: pool.id, host: host.id, tables: counted, absent, records, published }));

@@ -188,6 +188,13 @@ describe("hotspare import", () => {
     expect(await restored("select rowid as id from f where f match 'pear'")).toEqual([{ id: 2 }]);
   });
 
+  it("warns that the contents of stored files stay behind", async () => {
+    const sql = "create table file_contents (sha256 text primary key not null)";
+    makeFile(source, `${sql}; insert into file_contents values ('17')`);
+    makeApp(app, [{ id: "all", sql }]);
+    expect(await importFile("--dry-run")).toMatchObject({ code: 0, err: expect.stringContaining("pool attach") });
+  });
+
   it("with --dry-run tries everything and publishes nothing", async () => {
     makeFile(source, KINDS_SQL, fillKinds);
     makeApp(app, KINDS_SCHEMA);
