@@ -135,11 +135,8 @@ class LocalRun {
     this.#report.note("stopped; no process is left");
   }
 
-  /** @throws {HotspareError} HS_USAGE if no pool has code on this machine */
   async #watch(): Promise<() => Promise<void>> {
     const folders = watchedFolders(this.#config);
-    if (folders.length === 0)
-      throw new HotspareError("HS_USAGE", { reason: "--watch needs an application: add --app or --run" });
     this.#report.note(`watching the code in ${folders.join(", ")}`);
     return await watchFiles(this.#config, (path) => this.#nodes.changed(path));
   }

@@ -8,6 +8,7 @@ import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { loadConfig, toConfig } from "../../../shared/config/load-config.ts";
 import { parseConfig } from "../../../shared/config/parse-config.ts";
+import { HotspareError } from "../../../shared/errors.ts";
 import { checkServerFolder } from "../../../shared/vault/data-folder.ts";
 import { requireOwnVault } from "../../../shared/formats/vault-home.ts";
 import { clusterFileName } from "../../../shared/vault/layout.ts";
@@ -32,6 +33,7 @@ import { hasFiles, refuseEarlierData, refuseServerData, withoutVault, withRest }
 import { requireSpaces } from "./load.ts";
 import { nodesToStart } from "./nodes-to-start.ts";
 import { lockServerData } from "./server-data-lock.ts";
+import { watchedFolders } from "./watch/watched-files.ts";
 
 const MEMBER_TRIES = 100;
 const MEMBER_TRY_MS = 200;
@@ -44,6 +46,8 @@ export interface FolderOptions {
   readonly app?: string;
   /** Whether the cluster gets the load of the demonstration. */
   readonly load?: true;
+  /** Whether the application starts anew after each change. */
+  readonly watch?: true;
 }
 
 type NewCluster = FolderOptions & ServerOptions;
@@ -89,6 +93,8 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   const corrected = isNew ? null : correctedServer(planned, options);
   if (corrected === null) requireServer(planned, options);
   if (options.load) requireSpaces(planned);
+  if (options.watch && watchedFolders(planned).length === 0)
+    throw new HotspareError("HS_USAGE", { reason: "--watch needs an application: add --app or --run" });
   const isKnown = existsSync(join(planned.vault.directory, clusterFileName));
   // The rest of a vault has an error of its own.
   if (isNew && !hasFiles(planned.vault.directory)) refuseEarlierData(planned);

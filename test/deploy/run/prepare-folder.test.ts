@@ -329,3 +329,9 @@ test("up leaves a variable in braces in --run to the shell of the server", async
   const server = { run: "node server.js ${PORT}", data: join(dirname(folder), "data"), port: port! };
   expect((await prepareFolder({ folder, ...server }, SILENT)).config.pools[0]?.run).toMatch(/server\.js \$\{PORT\}$/);
 });
+
+test("up --watch without an application creates nothing", async () => {
+  const folder = newFolder();
+  await expect(prepareFolder({ folder, watch: true }, SILENT)).rejects.toThrow("--watch needs an application");
+  expect(existsSync(folder)).toBe(false);
+});
