@@ -2,6 +2,7 @@
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { findings } from "../status/findings/findings.ts";
 import { UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
+import { isWork } from "../../shared/wire/work.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
@@ -21,7 +22,7 @@ const MAX_ABOUT = 300;
 export function noticesOf(
   status: ProxyStatus,
   startCommand = UNDER_SYSTEMD.startCommand,
-): { readonly found: readonly Notice[]; readonly isMoving: boolean } {
+): { readonly found: readonly Notice[]; readonly isMoving: boolean; readonly work: string | null } {
   // People cannot learn from a message that no message reaches them.
   const all = findings({ ...status, untold: [] }, { ...UNDER_SYSTEMD, startCommand }).filter(
     ({ tone }) => tone !== "ok",
@@ -33,7 +34,10 @@ export function noticesOf(
       const about = headline.slice(0, MAX_ABOUT);
       return { about, headline, detail, steps, isBad, rank, lastsMs: isBad ? BAD_MS : WARN_MS };
     });
-  return { found, isMoving: all.some(({ tone }) => tone === "moving") };
+  const works = status.pools.flatMap(({ state, trouble = null }) =>
+    state === "taking-over" && isWork(trouble) ? [trouble] : [],
+  );
+  return { found, isMoving: all.some(({ tone }) => tone === "moving"), work: works[0] ?? null };
 }
 
 /** What people have to do after a takeover, by its cause. */

@@ -12,6 +12,9 @@ export type Work = Static<typeof Work>;
 /** `runs schema entry orders for 40 s` */
 export const workText = ({ what, forMs }: Work): string => `${what} for ${Math.round(forMs / 1000)} s`;
 
+/** Whether the trouble of a pool is such a text. */
+export const isWork = (trouble: string | null): trouble is string => /^\S+ runs .* for \d+ s$/s.test(trouble ?? "");
+
 interface Entering {
   readonly host: string;
   readonly role: string;

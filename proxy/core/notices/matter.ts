@@ -75,6 +75,18 @@ export function observe(before: Matters, found: readonly Notice[], isMoving: boo
   return new Map([...after].slice(-MAX_MATTERS));
 }
 
+const WAIT: NoticeStep = { order: "Wait.", because: "Every other host would have to begin it anew.", command: null };
+
+/** An outage stays open while a host takes over. Its first words would send people to restart the host that is at work. */
+export function withWork(matters: Matters, work: string | null): Matters {
+  if (work === null) return matters;
+  const retold = (matter: Matter): Matter =>
+    matter.notice.isBad && matter.goneMs === null
+      ? { ...matter, notice: { ...matter.notice, detail: `${work}. Requests wait meanwhile.`, steps: [WAIT] } }
+      : matter;
+  return new Map([...matters].map(([about, matter]) => [about, retold(matter)]));
+}
+
 export const isThere = ({ goneMs }: Matter, nowMs: number): boolean => goneMs === null || nowMs - goneMs < FLICKER_MS;
 export const isOver = ({ goneMs }: Matter, nowMs: number): boolean => goneMs !== null && nowMs - goneMs >= OVER_MS;
 

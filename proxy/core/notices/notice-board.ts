@@ -16,6 +16,7 @@ import {
   observe,
   OVER_MS,
   withDue,
+  withWork,
   type Matters,
   type Notice,
   type NoticeEntry,
@@ -62,6 +63,8 @@ export interface Look {
   /** `null`: a maintenance is on, in which trouble is planned. */
   readonly found: readonly Notice[] | null;
   readonly isMoving: boolean;
+  /** What that host does, if it takes long. */
+  readonly work?: string | null;
   readonly places: readonly string[];
   readonly peers: readonly NoticePeer[];
   /** How long other proxies may need to hear of a claim. */
@@ -109,12 +112,13 @@ export const happened = (
 /** Call it every second or so. Returns the messages to send now; `wasTold` or `hasFailed` must follow each. */
 export function look(
   before: NoticeBoard,
-  { found, isMoving, places, peers, claimMs }: Look,
+  { found, isMoving, work = null, places, peers, claimMs }: Look,
   nowMs: number,
 ): { readonly board: NoticeBoard; readonly messages: readonly NoticeMessage[] } {
   const { silent, living } = presentPeers(before.silent, peers, nowMs);
   const learned = learn({ ...before, silent }, living, nowMs);
-  const observed = found === null ? lastingOf(before.matters) : observe(before.matters, found, isMoving, nowMs);
+  const observed =
+    found === null ? lastingOf(before.matters) : observe(withWork(before.matters, work), found, isMoving, nowMs);
   const count = (to: string, about: string): number => learned.told.get(keyOf(to, about))?.count ?? 0;
   const matters = new Map(
     [...observed].flatMap(([about, known]) => {

@@ -207,10 +207,10 @@ test("the metrics count no failover when the same primary goes on after a pause"
   const register = new Registry();
   const status = statusAt(new World().atWork());
   const own = { wallAheadMs: 0, clocks: [], quarantined: null, program: "1", configHash: "c", keys: [] };
-  const { count } = proxyMetrics({ register, status: () => status, state: () => ({ own, seen: new Map() }) });
+  const metrics = proxyMetrics({ register, status: () => status, state: () => ({ own, seen: new Map() }) });
   const phases = { cause: "missed", detectedMs: 1, agreedMs: 1, orderedMs: 1, servingMs: 1, totalMs: 4 };
   const served = { type: "served", pool: parsePoolId("main"), host: A } as const;
-  count({ ...served, epoch: 1, phases: null });
-  for (const epoch of [1, 1, 2, 2]) count({ ...served, epoch, phases });
+  metrics.count({ ...served, epoch: 1, phases: null });
+  for (const epoch of [1, 1, 2, 2]) metrics.count({ ...served, epoch, phases });
   expect(await register.metrics()).toContain('hotspare_proxy_failover_total{pool="main",reason="missed"} 1');
 });
