@@ -36,7 +36,7 @@ import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
-import { SlipLog, tellOfExit } from "./calls/slip-log.ts";
+import { SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
@@ -89,10 +89,7 @@ export class AppServer {
     installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
-    if (!OWN_APPS.has(options.app.name)) {
-      blameApplication(() => PoolCalls.present?.request ?? null);
-      tellOfExit(options.log);
-    }
+    if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
     let isLoading = true;
     warnOfListening(server.fastify, options.log, () => isLoading);
     const contexts: FastifyInstance[] = [];

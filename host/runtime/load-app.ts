@@ -2,12 +2,13 @@
  * Loads an application: `spaces`, the absolute path of a module (`.ts` runs directly), or a package's name. Reports its
  * errors before the host takes over any pool.
  */
-import { existsSync, statSync } from "node:fs";
+import { existsSync, statSync, writeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify, types } from "node:util";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
+import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
@@ -27,6 +28,8 @@ const NO_PLUGIN =
 export async function loadApp(name: string, folder: string): Promise<LoadedApp> {
   if (name === "spaces") return checkApp(name, { default: spaces, schema, newestLsn } satisfies AppModule);
   let found: unknown;
+  // First, because another listener may replace the process.
+  if (!process.listeners("exit").includes(tellOfExit)) process.prependListener("exit", tellOfExit);
   try {
     found = await importModule(isAbsolute(name) ? pathToFileURL(name).href : packageUrl(name, folder));
   } catch (error) {
@@ -35,6 +38,12 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
     throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
   return checkApp(name, found);
+}
+
+/** `process.exit` calls this at once, so the stack leads to the application. The log may not be written any more. */
+function tellOfExit(): void {
+  const place = withLongStacks(() => nearestPlace(new Error("exit")));
+  if (place !== null) writeSync(2, `hotspare: the application has called process.exit at ${place}\n`);
 }
 
 /**

@@ -5,7 +5,6 @@
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
-  EXIT_CALLED,
   KEY_DOUBTFUL,
   SLIP_FAILED,
   SLIP_INSIDE,
@@ -139,6 +138,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     "alarm over": ({ node, pool }) => news(`${text(node)}: the alarm of pool ${text(pool)} is over`),
     "checkpoint published": ({ node, pool, slot, durationMs }) =>
       news(`${text(node)} made a checkpoint of pool ${text(pool)} at slot ${text(slot)} in ${text(durationMs)} ms`),
+    "two attempts at a request ended without a response": (fields) =>
+      trouble(`${requestOf(fields)}: two attempts ended without a response`),
     "a request failed": (fields) => mistake(`${requestOf(fields)} failed`, fields),
     "a job of the application failed": (fields) => {
       const { job, id, attempt, call } = fields;
@@ -177,7 +178,6 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       ),
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
-    [EXIT_CALLED]: (fields) => mistake(`the application ends ${text(fields["node"])} by process.exit`, fields),
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),

@@ -1,7 +1,7 @@
 /** Tells operators where an application forgot an `await`, or made another mistake that is no error. */
 import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
-import { nearestPlace, withLongStacks } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys } from "./doubtful-keys.ts";
 import type { Slip } from "./pool-calls.ts";
@@ -12,7 +12,6 @@ export const SLIP_UNUSED = "an application did not await a call of the pool, and
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
-export const EXIT_CALLED = "the application has called process.exit";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -73,15 +72,3 @@ export class SlipLog {
 
 const fieldsOf = (request: FastifyRequest | null): object =>
   request === null ? {} : { method: request.method, path: request.url, requestId: request.headers[REQUEST_HEADER] };
-
-let isWatchingExit = false;
-
-/** `process.exit` calls its listeners at once, so their stack leads to the line of the application. */
-export function tellOfExit(log: Pick<Log, "error">): void {
-  if (isWatchingExit) return;
-  isWatchingExit = true;
-  process.on("exit", () => {
-    const place = withLongStacks(() => nearestPlace(new Error("exit")));
-    if (place !== null) log.error({ place }, EXIT_CALLED);
-  });
-}

@@ -230,6 +230,8 @@ test("up --watch starts changed code without a failed request, and names the lin
     await answersWith("two");
     return up.says(/Cannot load the application .*app\.mjs:2\)/);
   });
+  write('"never"); process.exit(1); (() => 0');
+  await until(() => up.says(/has called process\.exit at .*app\.mjs:2/));
   write('"four"');
   await answersWith("four");
   expect(answers).toEqual(new Set(["200 one", "200 two", "200 four"]));

@@ -345,6 +345,6 @@ it.each(["/lost-promise", "/lost-stream"])(
 it("a call of process.exit is named with its line", async () => {
   await start();
   await post("/exit").catch(() => undefined);
-  await until(() => logged.some(({ msg }) => msg.includes("process.exit")));
-  expect(logged.at(-1)?.place).toContain(placeOf("/exit", "process.exit"));
+  await until(() => errors.some((line) => line.includes("process.exit")));
+  expect(errors.at(-1)).toContain(placeOf("/exit", "process.exit"));
 });
