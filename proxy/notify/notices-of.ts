@@ -34,7 +34,7 @@ export function noticesOf(
       const about = headline.slice(0, MAX_ABOUT);
       return { about, headline, detail, steps, isBad, rank, lastsMs: isBad ? BAD_MS : WARN_MS };
     });
-  const works = status.pools.flatMap(({ state, trouble = null }) =>
+  const works = status.pools.flatMap(({ state, trouble }) =>
     state === "taking-over" && isWork(trouble) ? [trouble] : [],
   );
   return { found, isMoving: all.some(({ tone }) => tone === "moving"), work: works[0] ?? null };
