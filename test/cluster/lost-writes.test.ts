@@ -1,5 +1,5 @@
 /** A share loses its last records while the primary serves. The test does what the doctor says. */
-import { existsSync, rmSync } from "node:fs";
+import { appendFileSync, copyFileSync, existsSync, globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { parsePoolId } from "../../shared/ids.ts";
@@ -52,7 +52,7 @@ async function lose(after: number): Promise<void> {
   }
 }
 
-test("a primary whose fence was lost still answers reads, and the doctor names the loss", async () => {
+test("a primary whose fence was lost still answers reads, and the doctor's way out keeps all writes", async () => {
   await begin();
   const before = await headOf(await nodes.served());
   await nodes.command("switchover");
@@ -67,6 +67,18 @@ test("a primary whose fence was lost still answers reads, and the doctor names t
   await nodes.signal(first, "SIGKILL");
   await until(async () => ![null, first].includes(await nodes.primary()), PATIENCE);
   expect(await documentIds(nodes.url(), "load")).toHaveLength(ids.length);
+
+  // The way out, as in docs/troubleshooting.md.
+  const last = await nodes.served();
+  for (const id of [...HOSTS.filter((one) => one !== first && one !== last), last]) await nodes.signal(id, "SIGTERM");
+  appendFileSync(nodes.config, "\npools: [{ id: second, app: spaces }]\n");
+  const [state = ""] = globSync(join(nodes.folder, "**", last, "pools/main/*/state.db"));
+  copyFileSync(state, join(nodes.folder, "state.db"));
+  await nodes.command("import", "--pool", "second", "--host", last, join(nodes.folder, "state.db"));
+  for (const id of HOSTS) nodes.start(id);
+  await says("doctor", "pool second: another host can take it over");
+  expect((await documentIds(nodes.url(), "load")).toSorted()).toEqual(ids.toSorted());
+  expect(await nodes.output("vault", "verify", "--pool", "second")).toContain("pool second: no problems");
 });
 
 test("a backup goes on after the checkpoint that the doctor names, and its list shows the gap", async () => {

@@ -214,7 +214,7 @@ describe("the compose file with floating addresses", () => {
       const ask = (gid: string) =>
         spawnSync("setpriv", [...as("10001", gid), process.execPath, "-e", code], { encoding: "utf8", cwd: "/" })
           .stdout;
-      expect([ask("10001"), ask("10002")]).toEqual(["7 \n\n", ""]);
+      expect([ask("10001"), ask("10002")]).toEqual(["7+ \n\n", ""]);
     },
   );
 });
