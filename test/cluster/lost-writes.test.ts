@@ -1,6 +1,6 @@
 /** A share loses its last records while the primary serves. The test does what the doctor says. */
 import { appendFileSync, copyFileSync, existsSync, globSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { parsePoolId } from "../../shared/ids.ts";
 import { slot } from "../../shared/position.ts";
@@ -39,11 +39,14 @@ async function begin(extra = ""): Promise<void> {
   await written();
 }
 
-const headOf = async (host: string): Promise<number> => (await nodes.report(host))?.slot ?? 0;
+/** From the vault, because the report of a host may be older than some writes. */
+const head = (): number =>
+  Math.max(...globSync(join(nodes.folder, "vault/pools/main/journal/*/*")).map((file) => Number(basename(file)) || 0));
 
 /** Deletes the records between `after` and the last ones, as if the primary had gone on in an older copy of the vault. */
 async function lose(after: number): Promise<void> {
-  const last = await headOf(await nodes.served());
+  const last = head();
+  expect(last).toBeGreaterThan(after);
   await written();
   for (let at = after + 1; at <= last; at += 1) {
     const file = join(nodes.folder, "vault", recordName(parsePoolId("main"), slot(at)));
@@ -54,7 +57,7 @@ async function lose(after: number): Promise<void> {
 
 test("a primary whose fence was lost still answers reads, and the doctor's way out keeps all writes", async () => {
   await begin();
-  const before = await headOf(await nodes.served());
+  const before = head();
   await nodes.command("switchover");
   await written();
   await lose(before);
@@ -88,7 +91,7 @@ test("a backup goes on after the checkpoint that the doctor names, and its list 
   const standbys = HOSTS.filter((id) => id !== primary);
   for (const id of standbys) await nodes.signal(id, "SIGSTOP");
   await written();
-  const before = await headOf(primary);
+  const before = head();
   await written();
   await lose(before);
   for (const id of standbys) await nodes.signal(id, "SIGCONT");
