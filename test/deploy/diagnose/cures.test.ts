@@ -100,7 +100,7 @@ async function restart(id: string): Promise<void> {
 /** Does exactly what the advice says, on the machine of `here`. */
 const CURES: readonly (readonly [words: RegExp, follow: (words: readonly string[], here: string) => unknown])[] = [
   [
-    /^replace (\S+) and (\S+) by a new certificate and its key: nodes apply them within seconds$/,
+    /^replace (\S+) and (\S+) by a new certificate and its key: nodes apply them within seconds(?:\. If today is not|$)/,
     ([, cert = "", key = ""], here) => install(here, { cert, key }),
   ],
   [
