@@ -90,8 +90,7 @@ export class LeadershipCheck {
     if (!isAbsent(next) && !this.#isOwn(next, fence)) throw this.#notPrimary();
     // On a share the fence is read after the absent slot: if the share was unmounted in between, the fence is absent, too.
     const found = fenceFound ?? (await this.#source.find(fence.slot));
-    // A vault that was put back may lack the fence. The last record proves as much, because cleaning goes in order.
-    if (!isAbsent(found) || !this.#isOwn(await this.#source.find(head), fence)) this.#requireOwnFence(fence, found);
+    if (!isAbsent(found) || !(await this.#hasLostFence(position))) this.#requireOwnFence(fence, found);
     // The host was deposed after the read, so the result is out of date.
     if (this.#source.position()?.fence.id !== fence.id) throw this.#notPrimary();
   }
@@ -107,6 +106,14 @@ export class LeadershipCheck {
     const { slot, epoch, bootId } = record.header;
     if (record.kind === "fence" || epoch !== fence.epoch || bootId !== fence.bootId) return false;
     return slot <= position.head || hash === position.inFlight?.hash;
+  }
+
+  /**
+   * A vault that was put back may lack the fence. The host's last record then shows that the share is mounted. If the fence is
+   * there afterwards, the share was only away, and the absence of the next slot proves nothing.
+   */
+  async #hasLostFence({ head, fence }: PublishedPosition): Promise<boolean> {
+    return this.#isOwn(await this.#source.find(head), fence) && isAbsent(await this.#source.find(fence.slot));
   }
 
   #requireOwnFence(fence: FenceRef, found: RecordLookup): void {

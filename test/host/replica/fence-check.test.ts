@@ -72,6 +72,17 @@ describe("a primary that proves its leadership by a check", () => {
     await expect(bench.proof("check", true).confirm()).rejects.toMatchObject({ code: "HS_VAULT_IO" });
   });
 
+  test("succeeds by its last record if the vault has lost its fence", async () => {
+    bench.slots.set(1, ABSENT).set(2, record(own[0]));
+    await expect(bench.proof().confirm()).resolves.toBeUndefined();
+  });
+
+  test("fails if the share was away for the first two looks, and hid the fence of another host", async () => {
+    bench.slots.set(2, record(own[0])).set(3, record(foreignFence));
+    bench.next.push(ABSENT, ABSENT);
+    await expect(bench.proof().confirm()).rejects.toMatchObject({ code: "HS_VAULT_IO" });
+  });
+
   test("fails when the next slot has the fence of another host", async () => {
     bench.slots.set(3, record(foreignFence));
     await expect(bench.proof().confirm()).rejects.toMatchObject(notPrimary);
