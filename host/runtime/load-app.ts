@@ -43,7 +43,11 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
 /** `process.exit` calls this at once, so the stack leads to the application. The log may not be written any more. */
 function tellOfExit(): void {
   const place = withLongStacks(() => nearestPlace(new Error("exit")));
-  if (place !== null) writeSync(2, `hotspare: the application has called process.exit at ${place}\n`);
+  try {
+    if (place !== null) writeSync(2, `hotspare: the application has called process.exit at ${place}\n`);
+  } catch {
+    // The pipe is full or closed. The other listeners must still run, because one of them ends the process.
+  }
 }
 
 /**
