@@ -3,7 +3,7 @@
  * what arrived meanwhile, so after a pause every answer would seem to be missing. A deadline therefore reads first, and
  * `expired` judges then. The caller cancels it when the answer is there.
  */
-import { afterReading } from "./after-reading.ts";
+import { afterReadingOn } from "./after-reading.ts";
 import { sleep, type Cancel, type Clock } from "./clock.ts";
 
 const none = (): number => 0;
@@ -21,7 +21,7 @@ export function deadline(clock: Clock, limitMs: number, expired: () => void, pro
       if (lateMs <= 0 || progress() === before) expired();
       else cancel = deadline(clock, Math.min(lateMs, limitMs), expired, progress);
     };
-    cancel = clock.afterReading ? clock.afterReading(judge) : afterReading(judge);
+    cancel = afterReadingOn(clock, judge);
   });
   return () => cancel();
 }

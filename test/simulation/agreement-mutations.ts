@@ -256,7 +256,7 @@ export const AGREEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: "shared/deadline.ts",
-        find: "cancel = clock.afterReading ? clock.afterReading(judge) : afterReading(judge);",
+        find: "cancel = afterReadingOn(clock, judge);",
         replace: "judge();",
       },
       {

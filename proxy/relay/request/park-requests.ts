@@ -5,6 +5,7 @@
  * Suspects are requests that were at a host when it died. They go one by one, because one of them may have killed the
  * host. If it kills the next host too, the other suspects were not there and do not count a second execution.
  */
+import { afterReadingOn } from "../../../shared/after-reading.ts";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { deadline } from "../../../shared/deadline.ts";
 import type { NodeId } from "../../../shared/ids.ts";
@@ -33,6 +34,8 @@ export const REJECT_CODES: Readonly<Record<RejectReason, ErrorCode>> = {
   exported: "HS_POOL_EXPORTED",
 };
 
+type TurnEnd = "settled" | "late";
+
 interface AwaitedHost {
   readonly host: NodeId;
   readonly sinceMs: number;
@@ -42,6 +45,11 @@ interface AwaitedHost {
 
 /** For one proxy, over all processes that carry its requests. */
 export const MAX_RELEASED = 128;
+/**
+ * How many more requests may be in progress after each turn of the event loop. Each may need a TLS handshake, and a proxy
+ * that is silent during all of them loses its floating address.
+ */
+const SLICE = 8;
 /** Time after which a slow request (long polling) no longer holds up the next one. A host that has just started is slow, too. */
 const MAX_TURN_MS = 1000;
 /**
@@ -69,6 +77,9 @@ export class PoolGate {
   readonly #awaitingHost = new Map<ParkedRequest, AwaitedHost>();
   #route: PoolRoute = null;
   #released = 0;
+  /** Requests released in this turn of the event loop, less those whose response has begun and so frees a connection. */
+  #sliceUsed = 0;
+  #nextSlice: Cancel | null = null;
   #backoff: Cancel | null = null;
   #backoffMs = MIN_BACKOFF_MS;
   #expiry: { readonly atMs: number; readonly cancel: Cancel } | null = null;
@@ -197,6 +208,7 @@ export class PoolGate {
     this.#closed ??= why;
     this.#route = null;
     this.#endBackoff();
+    this.#nextSlice?.();
     this.#expiry?.cancel();
     this.#expiry = null;
     this.#wakeAll();
@@ -230,6 +242,7 @@ export class PoolGate {
 
   #releaseOne(): boolean {
     if (this.#route === null || this.#backoff !== null || this.#released >= this.#maxReleased) return false;
+    if (this.#sliceUsed >= SLICE) return false;
     const [suspect] = this.#triesSuspects ? this.#suspects.release(1) : [];
     const next = suspect ?? this.#queue.release(1)[0];
     if (next === undefined) return false;
@@ -251,24 +264,35 @@ export class PoolGate {
 
   #takeTurn(): () => void {
     this.#released += 1;
-    return this.#turn(MAX_TURN_MS, () => (this.#released -= 1));
+    this.#sliceUsed += 1;
+    this.#nextSlice ??= afterReadingOn(this.#clock, () => this.#beginSlice());
+    return this.#turn(MAX_TURN_MS, (how) => {
+      this.#released -= 1;
+      if (how === "settled") this.#sliceUsed -= 1;
+    });
+  }
+
+  #beginSlice(): void {
+    this.#nextSlice = null;
+    this.#sliceUsed = 0;
+    this.#release();
   }
 
   /**
    * Returns a function that ends the turn. It takes effect once: when it is called, or when the time is over. Then the
    * next request goes.
    */
-  #turn(maxMs: number, end: () => void): () => void {
+  #turn(maxMs: number, end: (how: TurnEnd) => void): () => void {
     let taken = true;
-    const settled = (): void => {
+    const finish = (how: TurnEnd): void => {
       if (!taken) return;
       taken = false;
       cancel();
-      end();
+      end(how);
       this.#release();
     };
-    const cancel = this.#clock.after(maxMs, settled);
-    return settled;
+    const cancel = this.#clock.after(maxMs, () => finish("late"));
+    return () => finish("settled");
   }
 
   #endBackoff(): void {

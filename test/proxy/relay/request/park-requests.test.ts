@@ -1,6 +1,7 @@
 /** The order in which requests are released, with a clock that stands still. */
 import { MessageChannel } from "node:worker_threads";
 import { describe, expect, it } from "vitest";
+import { afterReading } from "../../../../shared/after-reading.ts";
 import type { Clock } from "../../../../shared/clock.ts";
 import { parseNodeId } from "../../../../shared/ids.ts";
 import { PoolGate, type OpenRoute, type ParkedRequest } from "../../../../proxy/relay/request/park-requests.ts";
@@ -41,6 +42,10 @@ class Asker implements ParkedRequest {
 const BOUNDS = { requests: 100_000, bytes: 1 << 30, waitMs: 30_000 };
 const gone = (askers: readonly Asker[]): number => askers.filter(({ went }) => went.length > 0).length;
 
+async function turns(count: number): Promise<void> {
+  for (let turn = 0; turn < count; turn++) await new Promise<void>((resolve) => void afterReading(resolve));
+}
+
 function parked(
   count: number,
   last: OpenRoute | null,
@@ -69,18 +74,43 @@ describe("the queue of waiting requests, when there is a primary again,", () => 
     }
   });
 
-  it("releases all at once when their host goes on serving", () => {
+  it("releases all without waiting for a response when their host goes on serving", async () => {
     const { gate, askers } = parked(100, at(A, 1));
     gate.setRoute(at(A, 1));
+    await turns(100);
     expect(gone(askers)).toBe(100);
   });
 
-  it("releases a limited number at once", () => {
+  it("releases a limited number at once", async () => {
     const { gate, askers } = parked(300, at(A, 1));
     const others = Array.from({ length: 300 }, () => new Asker(null));
     for (const other of others) gate.enter(other, 1, 30_000);
     gate.setRoute(at(A, 1));
+    await turns(600);
     expect(gone([...askers, ...others])).toBe(128);
+  });
+
+  it("lets the proxy read and beat between slices, also when many slow requests end their turns together", async () => {
+    const timers: (() => void)[] = [];
+    const after = (_: number, run: () => void) => (timers.push(run), () => undefined);
+    const gate = new PoolGate(BOUNDS, { ...STILL, after }, 128);
+    const askers = Array.from({ length: 300 }, () => new Asker(null));
+    for (const asker of askers) gate.enter(asker, 1, 30_000);
+    gate.setRoute(at(B, 2));
+    expect(gone(askers)).toBe(8);
+    await turns(1);
+    expect(gone(askers)).toBe(16);
+    await turns(20);
+    for (const run of timers.splice(0)) run();
+    expect(gone(askers)).toBe(128 + 8);
+  });
+
+  it("does not hold back a request that takes the place of an answered one", async () => {
+    const { gate, askers } = parked(300, null);
+    gate.setRoute(at(B, 2));
+    await turns(20);
+    for (const asker of askers.slice(0, 128)) asker.settled();
+    expect(gone(askers)).toBe(256);
   });
 });
 
