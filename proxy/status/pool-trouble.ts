@@ -34,7 +34,9 @@ export function poolTrouble(
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
   const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} served it last` : "";
-  return { text: `${incident.cause}: ${agree}, and a takeover needs ${needed}${last}`, awaits: null };
+  const lacks = able ? "which is enough for a takeover" : "but no host can take over now";
+  const outlook = inFavour < needed ? `and a takeover needs ${needed}` : lacks;
+  return { text: `${incident.cause}: ${agree}, ${outlook}${last}`, awaits: null };
 }
 
 function keptText(pool: PoolId, able: boolean): string {

@@ -76,3 +76,10 @@ test("the status promises no takeover during a maintenance", () => {
   expect(trouble).toContain("it waits for host-a");
   expect(trouble).toContain("During the maintenance no other host takes over by itself");
 });
+
+test("the status names the missing host, and no missing votes, where enough proxies agree", () => {
+  const world = new World().atWork();
+  for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 1), unfit: "an older schema" }));
+  world.dead(A).after(100);
+  expect(statusOf(world).pools[0]?.trouble).toMatch(/1 proxy agrees, but no host can take over now/);
+});
