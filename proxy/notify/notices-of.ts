@@ -29,10 +29,11 @@ export function noticesOf(
   );
   const found = all
     .filter(({ tone }) => tone !== "moving")
-    .map(({ tone, headline, detail, steps }, rank): Notice => {
+    .map(({ tone, headline, detail, steps, awaitsHost }, rank): Notice => {
       const isBad = tone === "bad";
+      const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = headline.slice(0, MAX_ABOUT);
-      return { about, headline, detail, steps, isBad, rank, lastsMs: isBad ? BAD_MS : WARN_MS };
+      return { about, headline, detail, steps, isBad, rank, lastsMs, ...(awaitsHost && { awaitsHost }) };
     });
   const works = status.pools.flatMap(({ state, trouble }) =>
     state === "taking-over" && isWork(trouble) ? [trouble] : [],

@@ -13,6 +13,8 @@ export interface Notice {
   readonly steps: readonly NoticeStep[];
   /** Whether clients notice it. */
   readonly isBad: boolean;
+  /** It is about pools that wait for a host. */
+  readonly awaitsHost?: true;
   /** Its place among the findings of the moment: what clients notice comes first. */
   readonly rank?: number;
   /** What passes sooner is not told. 0: it has happened, such as a takeover, and is told at once. */
@@ -81,7 +83,7 @@ const WAIT: NoticeStep = { order: "Wait.", because: "Every other host would have
 export function withWork(matters: Matters, work: string | null): Matters {
   if (work === null) return matters;
   const retold = (matter: Matter): Matter =>
-    matter.notice.isBad && matter.goneMs === null
+    matter.notice.awaitsHost === true && matter.goneMs === null
       ? { ...matter, notice: { ...matter.notice, detail: `${work}. Requests wait meanwhile.`, steps: [WAIT] } }
       : matter;
   return new Map([...matters].map(([about, matter]) => [about, retold(matter)]));
