@@ -122,9 +122,11 @@ export class MisplacedData {
       !file.startsWith(own) && [file, `${file}-wal`].some((one) => timeOf(one) >= beganMs);
     const open = databasesOpenIn(program.pid);
     const isAbandoned = !open.some((file) => file.startsWith(own));
-    const found = folder.hasDatabase
-      ? open.find((file) => isAbandoned && isWritten(file))
-      : (open.find(isWritten) ?? this.#changedSince(beganMs, isWritten));
+    // Beside a database of the pool, only the name tells its replacement from a cache.
+    const isStray = (file: string): boolean =>
+      isWritten(file) && (!folder.hasDatabase || existsSync(join(folder.path, basename(file))));
+    const found =
+      !folder.hasDatabase || isAbandoned ? (open.find(isWritten) ?? this.#changedSince(beganMs, isStray)) : undefined;
     if (found === undefined) {
       this.#looks += 1;
       return null;
@@ -134,12 +136,12 @@ export class MisplacedData {
     return problem;
   }
 
-  #changedSince(beganMs: number, isWritten: (file: string) => boolean): string | undefined {
+  #changedSince(beganMs: number, isStray: (file: string) => boolean): string | undefined {
     for (const folder of workingFolders(this.#options.program.pid))
       for (const file of filesBelow(folder))
         if (timeOf(file) >= beganMs) {
           const database = file.replace(LOG, "");
-          if (isWritten(database) && isDatabase(database)) return database;
+          if (isStray(database) && isDatabase(database)) return database;
         }
     return undefined;
   }

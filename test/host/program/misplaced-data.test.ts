@@ -149,3 +149,9 @@ test("the cure for a database elsewhere does not overwrite the one of the pool",
   const ask = await start(open("db/shop.db"), WRITE);
   expect(await ask(true)).toContain("Do not move the other file over it");
 });
+
+test("a database with the name of the pool's is found, too, if the server opens it for each request", async () => {
+  writeFileSync(join(data, "shop.db"), "");
+  const ask = await start("", `${open("db/shop.db")} ${WRITE} db.close();`);
+  expect(await ask(true)).toContain(`keeps its data in ${join(root, "db/shop.db")}`);
+});
