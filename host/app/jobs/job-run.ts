@@ -184,6 +184,8 @@ export class JobRun {
     if (known === undefined) throw this.#wrong(`step ${title} was called, but ${LOST}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await work()) ?? null;
+    // The end of the job has removed its steps, and no attempt follows that could need the result.
+    if (this.#end !== null) return (await this.#end.then(() => result)) as Result;
     const text = jsonText(result);
     if (text === undefined) throw this.#wrong(`step ${title} returned a ${typeof result}, which JSON cannot hold`);
     if (text.length > MAX_RESULT_LETTERS)

@@ -7,22 +7,28 @@ import * as sql from "../../../../host/app/jobs/tables/job-statements.ts";
 import { until } from "../../../until.ts";
 import { KeptPool } from "./kept-pool.ts";
 
-test("a job that calls complete while its end is being committed is told that it had returned", async () => {
+/** An attempt of the only job of a pool. `onWrite` is called before each commit. */
+function attempt(onWrite: () => void): { readonly kept: KeptPool; readonly run: JobRun } {
   const kept = new KeptPool();
   onTestFinished(() => kept[Symbol.dispose]());
   kept.commit("insert into jobs (id, name, data, state, priority, due_ms) values ('a', 'pay', '1', 'waiting', 0, 0)");
   const [[row] = []] = kept.commit(sql.claim("pay", 1, { worker: "1@host-a:1", holdMs: null }));
   const claim = { id: "a", token: Number(row?.["token"]), name: "pay", data: 1, hasSteps: false };
-  let job: RunningJob | undefined;
-  let late: Promise<unknown> | undefined;
   const write: WorkerPool["write"] = async (_, ...queries) => {
-    late = job?.complete("delete from jobs").catch((error: unknown) => error);
+    onWrite();
     return { value: kept.commit(...queries), lsn: 0, replayed: false };
   };
   const pool: WorkerPool = { id: "main", read: async (_, ...queries) => kept.commit(...queries), write };
   const shared = { pool, clock: kept.clock, signal: new AbortController().signal };
   const hooks = { onEnding: () => undefined, onTimeout: () => undefined, onLate: () => undefined };
   const run = new JobRun(claim, { ...shared, ...hooks, client: pool, ends: new JobEnds(shared), timeoutMs: 60_000 });
+  return { kept, run };
+}
+
+test("a job that calls complete while its end is being committed is told that it had returned", async () => {
+  let job: RunningJob | undefined;
+  let late: Promise<unknown> | undefined;
+  const { kept, run } = attempt(() => (late = job?.complete("delete from jobs").catch((error: unknown) => error)));
   const performed = run.perform({ run: (given) => void (job = given) });
   await until(async () => {
     await kept.clock.pass(10);
@@ -31,4 +37,19 @@ test("a job that calls complete while its end is being committed is told that it
   await performed;
   expect(String(await late)).toContain("its function run has returned already");
   expect(kept.all("select state from jobs")).toEqual([{ state: "done" }]);
+});
+
+test("a job that calls complete inside a step is done, and does not fail", async () => {
+  const { kept, run } = attempt(() => undefined);
+  let end: unknown;
+  const performed = run.perform({ run: ({ step, complete }) => step("last", () => complete()) });
+  performed.then(
+    () => (end = "done"),
+    (error: unknown) => (end = error),
+  );
+  await until(async () => {
+    await kept.clock.pass(10);
+    return end !== undefined;
+  });
+  expect([end, kept.all("select state from jobs")]).toEqual(["done", [{ state: "done" }]]);
 });
