@@ -17,6 +17,7 @@ import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
+import { placeInApplication } from "../../../shared/runtime/application-place.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { parseJson } from "../../../shared/versioned-json.ts";
 
@@ -29,7 +30,7 @@ export interface LogSummary {
   readonly serves?: string;
   /** The pool that the reporting host has begun to follow. */
   readonly follows?: string;
-  /** The host that a proxy has found down, or has heard again. */
+  /** The node that a proxy has found down, or has heard again. */
   readonly verdict?: string;
   /** Proxies also report it of a planned handover. */
   readonly isOfHandover?: true;
@@ -65,7 +66,10 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
   const known = SENTENCES.get(String(msg));
   if (known) return known({ ...fields, node });
   if (typeof level !== "number" || level < WARN) return null;
-  return trouble(`${node}: ${text(msg)}${because(fields)}`);
+  // A plugin may log an error of the application alone, as that for WebSockets does. Its text is then the message, too.
+  const place = placeInApplication(fields["err"]);
+  const why = because(fields) === `: ${text(msg)}` ? "" : because(fields);
+  return trouble(`${node}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
 }
 
 /** Returns what the application or the server has printed; `null`: the line is one of Hotspare or of Node.js. */
@@ -84,12 +88,13 @@ export function summarizeEvent(event: Fields): LogSummary | null | undefined {
     const { tone, text: sentence, isMinor } = eventText(whole as unknown as ChangeEvent);
     // Without phases the host itself tells that it serves.
     if (isMinor || (type === "served" && phases === null)) return null;
+    const judged = type === "verdict" || type === "proxy" ? text(host ?? event["proxy"]) : undefined;
     return {
       kind: tone === "bad" || tone === "warn" ? "trouble" : "news",
       text: safeText(sentence),
       ...(type === "served" && { epoch: { of: `served ${text(pool)}`, number: Number(epoch) } }),
       ...((type === "served" || (type === "pool" && event["state"] === "waiting")) && { isOfHandover: true }),
-      ...(type === "verdict" && { verdict: text(host) }),
+      ...(judged !== undefined && { verdict: judged, lasting: { of: `down ${judged}`, over: tone === "ok" } }),
       ...(type === "vault" && { lasting: { of: `vault ${text(host)}`, over: writes === true } }),
     };
   } catch {

@@ -50,6 +50,8 @@ export class LocalNodes {
   /** The host that began to serve each pool last. */
   readonly #primaries = new Map<string, LocalNode>();
   readonly #renewal: AppRenewal;
+  /** Ids of the nodes that have shown no life since `up` began. Proxies take them for dead. */
+  readonly #starting = new Set<string>();
   /** Nodes that start later. */
   #waiting: LocalNode[] = [];
   #cancelOthers: Cancel = () => undefined;
@@ -148,6 +150,7 @@ export class LocalNodes {
 
   #node(id: string, kind: "host" | "proxy"): LocalNode {
     const { config, logs, program, env, clock } = this.#options;
+    this.#starting.add(id);
     const node: LocalNode = new LocalNode({
       id,
       kind,
@@ -158,6 +161,7 @@ export class LocalNodes {
       clock,
       line: (line) => {
         const news = summarizeLine(line, id);
+        if (news !== null || kind === "proxy") this.#starting.delete(id);
         if (news?.follows !== undefined || news?.serves !== undefined) this.#renewal.ready(node);
         if (news?.serves !== undefined) {
           this.#primaries.set(news.serves, node);
@@ -190,6 +194,7 @@ export class LocalNodes {
   }
 
   #tell(news: LogSummary, node: LocalNode): void {
+    if (news.verdict !== undefined && this.#starting.has(news.verdict)) return;
     // That a host is away while it starts with new code is no trouble.
     if (this.#hosts.some(({ id, isRenewed }) => isRenewed && (id === news.verdict || news.isOfHandover))) return;
     const text = this.#shown.textOf(news);

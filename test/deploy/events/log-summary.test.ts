@@ -27,6 +27,12 @@ const told: [string, string, string, string][] = [
     "POST /orders failed at /a/app.ts:6:1: x",
   ],
   [
+    "an error of the application that a plugin logs, once and with its place",
+    line({ level: 50, msg: "x", err: { message: "x", stack: "Error: x\n    at handler (file:///a/app.ts:7:48)" } }),
+    "trouble",
+    "host-b: x at /a/app.ts:7:48",
+  ],
+  [
     "an endless loop, with its request and place",
     line({ level: 50, msg: "the application keeps its thread busy", request: "POST /spin", place: "/a/app.ts:6:1" }),
     "trouble",

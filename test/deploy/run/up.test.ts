@@ -142,7 +142,7 @@ function isFree(at: number): Promise<boolean> {
 test("up serves, brings a killed primary back as a standby, loses nothing, stops in order, finds its data, leaves nothing", async () => {
   const up = new Up("--port", String(port), "--load");
   await up.ready();
-  expect(up.says(/write to the vault/)).toBe(false);
+  expect(up.says(/write to the vault|is down: it refuses/)).toBe(false);
   expect(up.pids().size).toBe(5);
   expect(await put("/spaces/s", {})).toBe(201);
   const { primary } = await status();
