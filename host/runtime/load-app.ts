@@ -111,9 +111,11 @@ function workerPath(name: string, worker: unknown): string {
 }
 
 function wrongEntry(entry: unknown, ids: ReadonlySet<string>): string | null {
-  const { id, sql } = (entry ?? {}) as { id?: unknown; sql?: unknown };
+  const { id, sql, replaces = [] } = (entry ?? {}) as { id?: unknown; sql?: unknown; replaces?: unknown };
   if (typeof id !== "string" || id === "") return "has no id";
   if (typeof sql !== "string" || sql.trim() === "") return `(${id}) has no sql`;
+  if (!Array.isArray(replaces) || replaces.some((text) => typeof text !== "string"))
+    return `(${id}) has a \`replaces\` that is no list of its former texts`;
   return ids.has(id) ? `has the id ${id}, which an earlier entry has` : null;
 }
 

@@ -78,7 +78,7 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
   if (entries[position] !== found) {
     throw refused(id, `it ran as number ${position + 1}; new entries go to the end, old ones keep their order`);
   }
-  if (sha256(found.sql) !== hash) {
+  if (![found.sql, ...(found.replaces ?? [])].some((sql) => sha256(sql) === hash)) {
     throw refused(id, "its text was changed after it ran; restore it and put the change into a new entry");
   }
 }
@@ -111,4 +111,9 @@ export interface SchemaEntry {
    * host with an older program, which lacks the entry, can still take over until then. Default: it does not wait.
    */
   readonly records?: number;
+  /**
+   * Former texts of this entry. A pool in which one of them has run keeps its result, and does not run `sql`. For an entry
+   * that must be corrected for some pools after it has run in others.
+   */
+  readonly replaces?: readonly string[];
 }

@@ -172,7 +172,12 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
     follows: [[trouble.disk(host), trouble.unwritable(host), trouble.hung(host, pool), trouble.fenced(host)]],
   };
   if (alarm === null)
-    return warning(SUBJECT, `pool ${pool}: ${host} cannot take over: ${unfit}`, cureOf(unfit ?? "", facts), links);
+    return warning(
+      SUBJECT,
+      `pool ${pool}: ${host} cannot take over: ${unfit}`,
+      cureOf(unfit ?? "", pool, facts),
+      links,
+    );
   const primary = reportedPools(facts).find((one) => one.pool === pool && one.serving);
   const isStuck = stuckAtOf({ alarm }) !== null;
   const mend = isStuck
@@ -191,8 +196,11 @@ const PAUSED = /^it waits for up to [\d.]+ s, because it could not open the pool
 
 const FENCED = /^fenced: /;
 
-/** What helps a host that cannot take over, by the reason that it gives. */
-const CURES: readonly { readonly unfit: RegExp; readonly mend: string }[] = [
+const RESTORE_ENTRY =
+  "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end";
+
+/** What helps a host that cannot take over, by the reason that it gives. `shared`: if other pools have the same application. */
+const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly shared?: string }[] = [
   { unfit: /^it is starting/, mend: "wait: the host opens the pool in a moment" },
   {
     unfit: /^it does not know pool/,
@@ -203,12 +211,17 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string }[] = [
     mend: "make that much room in the vault; the host then goes on by itself. Until then keep a host with the old application",
   },
   {
-    unfit: /its text was changed after it ran|it ran as number/,
-    mend: "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end",
+    unfit: /its text was changed after it ran/,
+    mend: RESTORE_ENTRY,
+    shared:
+      "add the text with which that entry ran here to its `replaces`, and restart the hosts that are named here. Other pools of this application may have run the new text, so keep that. See docs/upgrade.md, Several pools with one application",
   },
+  { unfit: /it ran as number/, mend: RESTORE_ENTRY },
   {
     unfit: ENTRY_FAILED,
     mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet",
+    shared:
+      "correct the rows of this pool; the host tries again by itself. If the entry itself is wrong, correct it, and keep its present text in its `replaces`, because other pools of this application may have run that. Then restart the hosts that have it, one after the other. See docs/upgrade.md, Several pools with one application",
   },
   {
     unfit: /which this application does not know/,
@@ -223,9 +236,12 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string }[] = [
 ];
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
-function cureOf(unfit: string, facts: DoctorFacts): string {
+function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
+  const { pools } = facts.config;
+  const app = pools.find(({ id }) => id === pool)?.app;
+  const isShared = pools.some((other) => other.id !== pool && other.app === app);
   const known = CURES.find(({ unfit: words }) => words.test(unfit));
-  if (known !== undefined) return known.mend;
+  if (known !== undefined) return (isShared ? known.shared : undefined) ?? known.mend;
   if (!unfit.includes("the vault")) return OTHER_CURE;
   return `${vaultCure(facts, "check the share on its machine")}; the host can take over again as soon as it can write`;
 }
