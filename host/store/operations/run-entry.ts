@@ -10,6 +10,7 @@ import { MAX_RECORD_BYTES } from "../../../shared/formats/journal/record-codec.t
 import type { Operation } from "../../../shared/formats/journal/record.ts";
 import { applyOperations, runSql } from "./apply-operations.ts";
 import type { SqliteConnection } from "../sqlite/connection.ts";
+import { placesIn } from "../sqlite/sql-tokens.ts";
 import { differsByHost, INTERNAL, type AuthorizerMode } from "../sqlite/authorizer.ts";
 import { mendRealKeys } from "../changes/mend-real-keys.ts";
 import { publishedChanges } from "../changes/published-changes.ts";
@@ -95,11 +96,19 @@ interface FirstStatement {
 function compileFirst({ database, authorizer }: SqliteConnection, sql: string): FirstStatement | null {
   try {
     const { sourceSQL } = database.prepare(sql);
+    refusePlaces(sourceSQL);
     return { sql: sourceSQL, repeats: authorizer.repeats };
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ERR_INVALID_ARG_VALUE") return null;
     throw error;
   }
+}
+
+/** SQLite would take NULL, and an entry that has run can never be corrected. */
+function refusePlaces(sql: string): void {
+  const { values, names } = placesIn(sql);
+  if (values + names.length > 0)
+    throw new Error(`it has the place ${names[0] ?? "?"}, but an entry takes no values: write them into its SQL`);
 }
 
 function changesOf(

@@ -30,6 +30,22 @@ describe("the schema's entries", () => {
     expect(dump(replicas.primary.file)).toEqual(dump(replicas.standby.file));
   });
 
+  it("may be corrected for one pool after they have run in another, if they keep their former text", () => {
+    const old = entry("u", "create unique index u on a (v)");
+    const sql = "create unique index u on a (v, id)";
+    const corrected = [A, { id: "u", sql, replaces: [old.sql] }, entry("u-2", `drop index u; ${sql}`)];
+    using empty = new Replicas([A, old]);
+    using filled = new Replicas([A]);
+    valueOf(filled.write((db) => db.exec("insert into a values (1, 'x'), (2, 'x')")));
+    expect(() => filled.migrate([A, old])).toThrow("UNIQUE constraint failed");
+    expect(() => empty.migrate([A, entry("u", sql)])).toThrow("its text was changed after it ran");
+    for (const replicas of [empty, filled]) {
+      replicas.migrate(corrected);
+      valueOf(replicas.write((db) => db.exec("insert into a values (3, 'y'), (4, 'y')")));
+      expect(replicas.standby.schema).toEqual(["a", "u", "u-2"]);
+    }
+  });
+
   it("wait in their order behind one that needs a newer record format", () => {
     const entries = [A, { ...B, records: 2 }, entry("c", "create table c (id integer primary key)")];
     using replicas = new Replicas(entries);
@@ -345,3 +361,9 @@ function catalogue(file: string): unknown {
     database.close();
   }
 }
+
+it.each(["?", ":name", "$1"])("an entry with the place %s is refused, because it would write NULL", (place) => {
+  const sql = `create table t (id integer primary key, a text default '? :b'); insert into t (a) values (${place})`;
+  const error = thrownBy(() => new Replicas([{ id: "seed", sql }]));
+  expect(error.message).toContain(`it has the place ${place}, but an entry takes no values`);
+});
