@@ -127,6 +127,14 @@ groups:
         annotations:
           summary: "The vault's member {{ $labels.member }} does not vote: the loss of another one would stop all writes"
           runbook: docs/monitoring.md#vault-member-away
+      - alert: HotspareVaultMemberNearlyFull
+        # The vault has as much room as its second disk, so its own metric hides one that is full.
+        expr: min by (cluster, member) (hotspare_vault_member_free_bytes) < 1073741824
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of the vault's member {{ $labels.member }} is nearly full"
+          runbook: docs/monitoring.md#vault-member-nearly-full
       - alert: HotspareVaultNearlyFull
         expr: min by (cluster) (hotspare_vault_free_bytes) < 1073741824 or min by (cluster) (hotspare_vault_free_inodes) < 10000
         for: 5m

@@ -115,6 +115,9 @@ function addGauges(registers: Registry[], status: () => ProxyStatus): void {
     if (strangersHere(members).length > 0) return;
     for (const { id: member, state } of members) set({ member }, state === "votes" ? 1 : 0);
   });
+  gauge(registers, "hotspare_vault_member_free_bytes", "Free space on the disk of this member", ["member"], (set) => {
+    for (const { id: member, freeBytes } of status().members) if (freeBytes !== null) set({ member }, freeBytes);
+  });
   addConfigGauges(registers, status);
   gauge(registers, "hotspare_maintenance", "1 while no takeover is ordered because of maintenance", [], (set) =>
     set({}, status().maintenance === null ? 0 : 1),

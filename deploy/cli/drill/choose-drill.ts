@@ -2,6 +2,7 @@
  * Decides whether a drill is safe now, and which host it takes the pools from. It is safe if the cluster is whole, and
  * the forecast of `simulate` has a successor for each pool that is ready long before a request would fail. Pure.
  */
+import { fullMembers } from "../../../shared/vault/members/member-states.ts";
 import type { HostConfig } from "../../../shared/config/settings/config.ts";
 import type { Drill } from "../../../shared/formats/drills/drill.ts";
 import { exclusionReason, maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
@@ -81,6 +82,7 @@ function clusterObstacle(cluster: KnownCluster): string | null {
       .filter(takesPart)
       .flatMap(({ id }) => (livingProxies.has(id) ? [] : [`${id} does not answer (${refusals.get(id)})`])),
     ...members.flatMap(({ id, state }) => (state === "votes" ? [] : [`the vault's member on ${id} does not vote`])),
+    ...fullMembers(members).map((id) => `the disk of the vault's member on ${id} is nearly full`),
     ...(releases.size > 1 ? [`an upgrade is under way: hosts run ${[...releases].join(" and ")}`] : []),
     ...forecastLoss(cluster, new Set()).pools.flatMap(({ pool, failsOver }) =>
       failsOver ? [`no host serves pool ${pool}`] : [],

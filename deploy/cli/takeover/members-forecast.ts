@@ -1,7 +1,12 @@
 /** Predicts whether enough members of the vault would be left if some machines died now. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeId } from "../../../shared/ids.ts";
-import { membersRemark, strangersHere, type MemberState } from "../../../shared/vault/members/member-states.ts";
+import {
+  fullMembers,
+  membersRemark,
+  strangersHere,
+  type MemberState,
+} from "../../../shared/vault/members/member-states.ts";
 import { MAJORITY, MEMBERS } from "../../../shared/vault/members/register.ts";
 import type { Pause } from "./pause-forecast.ts";
 
@@ -34,6 +39,13 @@ export function forecastMembers(
     };
   const names = left.length === 0 ? "" : ` (${left.join(", ")})`;
   const text = `${left.length} of ${MEMBERS} members of the vault would be left${names}`;
+  const full = fullMembers(members).filter((id) => left.includes(id));
+  if (left.length >= MAJORITY && left.length - full.length < MAJORITY)
+    return {
+      left,
+      stops: ["machine"],
+      text: `if the machines disappear silently, writes are refused until one is back: ${text}, but the disk of ${full.join(" and ")} is nearly full`,
+    };
   return left.length < MAJORITY
     ? {
         left,

@@ -147,7 +147,8 @@ const DISTRUST: readonly (readonly [RegExp, Distrust])[] = [
 
 function consequence(votes: number, full: number): string {
   if (votes < MAJORITY) return "Writes wait until two vote";
-  return votes - full < MAJORITY ? "Writes are refused until two have room" : "If another one is lost, writes wait";
+  if (votes - full < MAJORITY) return "Writes are refused until two have room";
+  return `If another one is lost, writes ${full > 0 ? "are refused" : "wait"}`;
 }
 
 interface Troubled {

@@ -899,6 +899,19 @@ tests:
                 summary: "The vault's member host-a does not vote: the loss of another one would stop all writes",
                 runbook: "docs/monitoring.md#vault-member-away",
               }
+  - name: one member of the vault with a full disk
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_vault_member_free_bytes{cluster="shop", member="host-a"}', values: "5000000000x10" }
+      - { series: 'hotspare_vault_member_free_bytes{cluster="shop", member="host-c"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: HotspareVaultMemberNearlyFull
+        exp_alerts:
+          - exp_labels: { cluster: "shop", member: "host-c", severity: "warning" }
+            exp_annotations:
+              summary: "The disk of the vault's member host-c is nearly full"
+              runbook: docs/monitoring.md#vault-member-nearly-full
   - name: jobs that wait, and jobs that were set aside
     interval: 1m
     input_series:

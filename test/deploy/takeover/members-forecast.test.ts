@@ -10,7 +10,7 @@ const IDS = ["host-a", "host-b", "proxy-3"];
 function forecastOf(
   kill: readonly string[],
   away: readonly string[] = [],
-  { machine = (at: number) => `10.0.0.${at}`, reason = "connect ECONNREFUSED" } = {},
+  { machine = (at: number) => `10.0.0.${at}`, reason = "connect ECONNREFUSED", full = "" } = {},
 ) {
   const host = (at: number, id: string): string =>
     `{ id: ${id}, listen: "${machine(at)}:710${at}", control: "${machine(at)}:711${at}", member: "${machine(at)}:730${at}", data: ./${id} }`;
@@ -26,7 +26,7 @@ ${OPEN_SPACES}`);
   const members = IDS.map((id): MemberState => {
     const isAway = away.includes(id);
     const problem = isAway ? reason : null;
-    return { id: id as NodeId, state: isAway ? "silent" : "votes", problem, freeBytes: null };
+    return { id: id as NodeId, state: isAway ? "silent" : "votes", problem, freeBytes: id === full ? 0 : null };
   });
   return forecastMembers(config, members, new Set(kill)) satisfies MembersForecast;
 }
@@ -42,6 +42,13 @@ describe("the members of the vault, if machines disappear", () => {
     const { left, stops, text } = forecastOf(["host-b"], ["host-a"]);
     expect({ left, stops }).toEqual({ left: ["proxy-3"], stops: ["machine"] });
     expect(text).toContain("writes stop until one is back: 1 of 3 members of the vault would be left (proxy-3)");
+  });
+
+  test("do not suffice if the disk of one that is left is full", () => {
+    const { stops, text } = forecastOf(["host-b"], [], { full: "host-a" });
+    expect(stops).toEqual(["machine"]);
+    expect(text).toMatch(/writes are refused .* the disk of host-a is nearly full$/);
+    expect(forecastOf(["host-b"], [], { full: "host-b" }).stops).toEqual([]);
   });
 
   test("die with any node of their machine", () => {

@@ -113,7 +113,7 @@ describe("the status page begins with", () => {
     }));
     const [finding] = findings({ ...statusOf(followed()), members });
     expect(finding).toMatchObject({ tone: "warn", headline: "The disk of host-a is nearly full." });
-    expect(finding?.detail).toBe("If another one is lost, writes wait.");
+    expect(finding?.detail).toBe("If another one is lost, writes are refused.");
   });
 
   test("the backup that fails, and shows in a table how old each one is", () => {

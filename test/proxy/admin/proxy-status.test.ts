@@ -157,7 +157,7 @@ test("the status shows a maintenance, and nodes that are offline, until they end
 
 test("metrics say which members of the vault vote, and nothing if they do not talk to this machine", async () => {
   const members = (problem: string): ProxyStatus["members"] => [
-    { id: A, state: "votes", problem: null, freeBytes: null },
+    { id: A, state: "votes", problem: null, freeBytes: 7 },
     { id: B, state: "silent", problem, freeBytes: null },
     { id: C, state: "silent", problem, freeBytes: null },
   ];
@@ -165,6 +165,7 @@ test("metrics say which members of the vault vote, and nothing if they do not ta
   const away = await metricsOf({ ...status, members: members("connect ECONNREFUSED") });
   expect(away).toContain('hotspare_vault_member_votes{member="host-a"} 1');
   expect(away).toContain('hotspare_vault_member_votes{member="host-b"} 0');
+  expect(away).toContain('hotspare_vault_member_free_bytes{member="host-a"} 7');
   const refused = await metricsOf({ ...status, members: members("Check that all nodes have the same secret") });
   expect(refused).not.toContain("hotspare_vault_member_votes{");
 });
