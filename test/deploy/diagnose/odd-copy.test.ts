@@ -16,18 +16,25 @@ type Row = readonly [what: string, copies: readonly RunningCopy[], writes: objec
 
 const rows: readonly Row[] = [
   [
-    "a typing error here, whose pool has even got writes",
+    "a typing error here",
     [...same("b", "c", "d"), ...other([lacks("shop"), begins("shopp")], "a")],
-    { shop: 900, shopp: 20 },
+    { shop: 900, shopp: 0 },
     "hotspare.yaml is the odd copy: it lacks pool shop, which has 900 writes",
     "write id: shop in place of id: shopp in hotspare.yaml",
   ],
   [
     "a typing error in most other copies",
     [...same("b"), ...other([lacks("shopp"), begins("shop")], "a", "c")],
-    { shop: 900, shopp: 20 },
+    { shop: 900, shopp: 0 },
     "the copies of a, c are the odd ones: they lack pool shop, which has 900 writes",
     "copy hotspare.yaml to the machines of a, c",
+  ],
+  [
+    "an imported pool in the place of one with more writes, on all machines but one",
+    [...same("a", "b"), ...other([lacks("main"), begins("shop")], "c")],
+    { main: 8, shop: 2 },
+    "both copies lack data: hotspare.yaml lacks pool main, which has 8 writes, and that of c lacks pool shop, which has 2 writes",
+    "decide which pool is to be served. For main, write id: main in place of id: shop in hotspare.yaml. For shop, copy hotspare.yaml to the machines of c",
   ],
   [
     "a line that was deleted here",

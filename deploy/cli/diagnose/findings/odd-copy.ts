@@ -1,7 +1,7 @@
 /**
  * Says which copy of the configuration is the odd one, if the nodes run with different ones. A copy that lacks a pool
  * with data would replace it by nothing, or by an empty pool, so the data decides first, and then the number of nodes.
- * Pure.
+ * If each lacks such a pool, a person decides. Pure.
  */
 import { writesAt } from "../../../../host/vault/unconfigured-pools.ts";
 import type { HostReport } from "../../../../shared/wire/reports.ts";
@@ -45,6 +45,16 @@ export function oddCopy(
   const { missing, added } = poolsOf(rival);
   const sum = (pools: readonly string[]): number => pools.reduce((all, pool) => all + (writes.get(pool) ?? 0), 0);
 
+  // A pool that an import has filled has had few writes, so their numbers do not tell which pool is meant.
+  if (sum(missing) > 0 && sum(added) > 0) {
+    const [lost, begun] = [missing.join(", "), added.join(", ")];
+    const back =
+      missing.length === 1 && added.length === 1 ? `write id: ${lost} in place of id: ${begun} in ${file}` : replace;
+    return {
+      reason: `both copies lack data: ${file} lacks ${withWrites(missing, writes)}, and that of ${there} lacks ${withWrites(added, writes)}`,
+      mend: `decide which pool is to be served. For ${lost}, ${back}. For ${begun}, ${spread}`,
+    };
+  }
   if (sum(missing) > sum(added)) {
     const reason = `${file} is the odd copy: it lacks ${withWrites(missing, writes)}`;
     const [lost = "", begun = ""] = [missing[0], added[0]];
