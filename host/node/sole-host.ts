@@ -13,6 +13,7 @@ import { writeRefusedHost } from "../../shared/formats/refused-host-file.ts";
 import type { BootId, NodeId } from "../../shared/ids.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import { folderLife } from "../../shared/vault/folder-life.ts";
+import { ONLY_STARTS } from "../../shared/wire/vault-outage.ts";
 import { linesIn } from "../../shared/local-files.ts";
 
 export interface SoleHostOptions {
@@ -44,10 +45,11 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
   const isKnown = last === null || known.includes(last);
   const waitMs = isKnown ? 0 : Math.max(SHORTEST_WAIT_MS, (first?.restMs ?? 0) + STATUS_FILE_INTERVAL_MS);
   if (waitMs > 0) {
-    const cause = known.length === 0 ? "its disk is new" : "its machine was started anew, or its data may be a copy";
-    onWait(
-      `${cause}, so it looks for ${Math.round(waitMs / 1000)} s whether another ${host} runs. Nothing is to be done`,
-    );
+    const cause =
+      known.length === 0
+        ? "its data folder is new, or of an older version"
+        : "its machine was started anew, or its data may be a copy";
+    onWait(`${cause}, so it looks for ${Math.round(waitMs / 1000)} s whether another ${host} runs. ${ONLY_STARTS}`);
   }
   for (let waitedMs = 0; waitedMs < waitMs; waitedMs += STATUS_FILE_INTERVAL_MS) {
     await sleep(clock, STATUS_FILE_INTERVAL_MS);

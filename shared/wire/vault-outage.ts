@@ -11,6 +11,10 @@ export interface ProbedHost {
 const MIN_OUTAGE_MS = 1000;
 /** A host that starts on a busy machine needs longer for its first write. */
 const MIN_FIRST_OUTAGE_MS = 5000;
+const MAX_START_MS = 30_000;
+
+/** Ends the reason of a host that has its vault, and waits some seconds before its first write. */
+export const ONLY_STARTS = "Nothing is to be done";
 
 /** Describes the outage of the first of these hosts; `null`: there is none, or one of them can write. */
 export function vaultOutage(hosts: readonly ProbedHost[], wallMs: number): string | null {
@@ -22,12 +26,14 @@ export function vaultOutage(hosts: readonly ProbedHost[], wallMs: number): strin
 export const vaultRemark = (probe: ProbedHost["probe"], wallMs: number): string | null =>
   vaultOutage([{ host: "it", probe }], wallMs);
 
-export const isVaultAway = ({
-  ok,
-  ageMs,
-  untried = false,
-}: Pick<HostReport["probe"], "ok" | "ageMs" | "untried">): boolean =>
-  !ok && ageMs >= (untried ? MIN_FIRST_OUTAGE_MS : MIN_OUTAGE_MS);
+type ProbeState = Pick<HostReport["probe"], "ok" | "ageMs" | "untried" | "reason">;
+
+/** Whether a host has not written only because it starts. A share that hangs meanwhile leaves the same reason, so this ends. */
+export const isOnlyStarting = ({ ok, ageMs, untried = false, reason }: ProbeState): boolean =>
+  !ok && (reason?.endsWith(ONLY_STARTS) === true ? ageMs < MAX_START_MS : untried && ageMs < MIN_FIRST_OUTAGE_MS);
+
+export const isVaultAway = (probe: ProbeState): boolean =>
+  !probe.ok && probe.ageMs >= MIN_OUTAGE_MS && !isOnlyStarting(probe);
 
 function outageOf({ host, probe }: ProbedHost, wallMs: number): string | null {
   if (!isVaultAway(probe)) return null;

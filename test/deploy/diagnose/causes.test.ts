@@ -5,6 +5,7 @@ import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts
 import { findingsText } from "../../../deploy/cli/diagnose/findings/findings-text.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
+import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
 import { facts, pool, primary, report, seen, standby } from "./example-facts.ts";
 
 const { status, proxies } = facts();
@@ -250,3 +251,27 @@ test.each([
   ];
   expect(diagnose(facts({ hosts }))[0]?.mend).toMatch(cure);
 });
+
+test.each([
+  [7000, "host-b is starting", /^wait/],
+  [40_000, "host-b has not written to the vault for 40000 ms", /^check the share/],
+])("a host that has looked for another one with its id for %i ms is one cause", (ageMs, text, cure) => {
+  const probe = { ok: false, ageMs, latencyMs: 0, reason: `it looks whether another host-b runs. ${ONLY_STARTS}` };
+  const hosts = [primary, { ...standby, unreached: "refused", report: report({ probe, pools: [] }) }];
+  const causes = diagnose(facts({ hosts })).filter(({ level, cause }) => level === "error" && cause === null);
+  expect(causes).toMatchObject([{ text, mend: expect.stringMatching(cure) }]);
+});
+
+test.each(["UNIQUE constraint failed", "its text was changed after it ran"])(
+  "the cure for an entry keeps both of its texts if another pool has the same application: %s",
+  (reason) => {
+    const { config } = facts();
+    const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];
+    const hosts = [
+      primary,
+      { ...standby, report: report({}, { unfit: `Cannot apply the schema entry b: ${reason}` }) },
+    ];
+    const findings = diagnose(facts({ hosts, config: { ...config, pools } as never }));
+    expect(findings.find(({ text }) => text.includes(reason))?.mend).toContain("its `replaces`");
+  },
+);

@@ -72,7 +72,7 @@ test("a host on a new disk says so, and those that end before their first sign o
   expect(waits).toBe(0);
   await live(other);
   expect(waits).toBe(4);
-  expect(reasons).toEqual([expect.stringContaining("its disk is new")]);
+  expect(reasons).toEqual([expect.stringContaining("its data folder is new")]);
 });
 
 test("a host waits on copied data for as long as the original may rest its file in a bucket", async () => {

@@ -209,7 +209,9 @@ function hostFindings({ host, refusal, unreached }: HostFacts, facts: DoctorFact
   if (refusal !== null)
     return [refusalFinding(id, refusal, { at: formatAddress(control), key: "control", unreached }, facts)];
   // A host listens there as soon as it has its vault.
-  return unreached === null ? [] : [blocked(id, advertise, unreached, { follows: [[trouble.vault]] })];
+  return unreached === null
+    ? []
+    : [blocked(id, advertise, unreached, { follows: [[trouble.vault, trouble.unwritable(id)]] })];
 }
 
 const blocked = (id: string, advertise: Address, unreached: string, links: Links = {}): FindingLine =>

@@ -13,6 +13,7 @@ import {
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { STALLED_MS } from "./pool-findings.ts";
 import { vaultCure } from "./vault-findings.ts";
+import { isOnlyStarting } from "../../../../shared/wire/vault-outage.ts";
 
 const SUBJECT = "hosts and vault";
 /** Hosts write their status files every second. A share that shows them later also shows records later. */
@@ -20,9 +21,13 @@ const LATE_MS = 2000;
 const SLOW_MS = 250;
 
 export function visibilityFindings(facts: DoctorFacts): readonly FindingLine[] {
-  const hosts = respondingHosts(facts);
+  const starting = respondingHosts(facts).filter(({ report }) => isOnlyStarting(report.probe));
+  const hosts = respondingHosts(facts).filter(({ report }) => !isOnlyStarting(report.probe));
   const [away, others] = [hosts.filter(isAway(facts)), hosts.filter((host) => !isAway(facts)(host))];
   return [
+    ...starting.map(({ host: { id } }) =>
+      passingError(SUBJECT, `${id} is starting`, "wait some seconds", { states: [trouble.unwritable(id)] }),
+    ),
     ...withoutVault(away, others.length === 0, facts),
     ...others.flatMap((host) => [...ownReport(host, facts), ...visibleFromHere(host, facts)]),
     ...hosts.flatMap(duplicateOf),
