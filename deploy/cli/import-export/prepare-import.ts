@@ -228,16 +228,14 @@ class Rehearsal {
   #requireDerived(name: string): void {
     const { source } = this.#options;
     const [found, made] = [countDerived(source.database, name), countDerived(this.#state.database, name)];
-    const accept = `Use --without ${name} to accept those`;
+    const accept = `Keep what it holds in an ordinary table. --without ${name} imports only what the triggers made, and drops the rest`;
     if (found !== made)
       throw source.refusal(
         `the virtual table ${name} has ${found} rows, but the application's triggers made ${made}. ${accept}`,
       );
     const [texts, madeTexts] = [digestTexts(source.database, name), digestTexts(this.#state.database, name)];
     if (texts === null || madeTexts === null || texts === madeTexts) return;
-    throw source.refusal(
-      `the virtual table ${name} has other values than the application's triggers made. ${accept}, or keep the values in an ordinary table`,
-    );
+    throw source.refusal(`the virtual table ${name} has other values than the application's triggers made. ${accept}`);
   }
 
   #newestLsn(): number {

@@ -64,12 +64,18 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
   });
 }
 
+const INSERTS = /\binto\s*("(?:[^"]|"")*"|'(?:[^']|'')*'|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+)/gi;
+
+const unquoted = (name: string): string =>
+  /^["'`[]/.test(name) ? name.slice(1, -1).replaceAll(name.charAt(0).repeat(2), name.charAt(0)) : name;
+
 /** A pool accepts such a table, but it would stay empty for ever. */
 function unwritten(table: Definition, definitions: readonly Definition[]): string | null {
   const isIndex = isVirtual(table) && /\busing\s+(?:fts5|rtree\w*)\b/i.test(table.sql);
-  const names = ({ type, sql }: Definition): boolean =>
-    type === "trigger" && foldName(sql).includes(foldName(table.name));
-  return isIndex && !definitions.some(names)
+  const writes = ({ type, sql }: Definition): boolean =>
+    type === "trigger" &&
+    [...sql.matchAll(INSERTS)].some(([, name = ""]) => foldName(unquoted(name)) === foldName(table.name));
+  return isIndex && !definitions.some(writes)
     ? "in a pool only triggers write such a table, and none does. Copy its rows into an ordinary table, and index that as docs/store.md shows"
     : null;
 }

@@ -606,7 +606,12 @@ describe("hotspare import --schema", () => {
   });
 
   it("says with --schema how to keep the text of a full-text table that no trigger writes", async () => {
-    makeFile(source, "create virtual table f using fts5(body); insert into f values ('only here')");
+    makeFile(
+      source,
+      `create virtual table f using fts5(body); insert into f values ('only here');
+      create table f_log (id integer primary key);
+      create trigger t after delete on f_log begin insert into f_log values (null); end`,
+    );
     const { out } = await pool.run("import", source, "--schema");
     expect(out).toMatch(/table f: in a pool only triggers write .* Copy its rows into an ordinary table/);
   });
