@@ -34,7 +34,7 @@ export function sendErrorResponse(
   // A client that left in the middle of its body is no fault of the application.
   const hasLeft = request.raw.errored !== null && request.raw.errored === error;
   const isOfApplication = !isHotspareError(error) || MISTAKES.has(error.code);
-  const err = resultTooLarge(error) ?? (problem.status >= 500 && isOfApplication ? error : NONE);
+  const err = resultTooLarge(error) ?? unsentBigint(error) ?? (problem.status >= 500 && isOfApplication ? error : NONE);
   if (err !== NONE && !hasLeft && !isLogged) logFailure(request, err, nearestPlace(error));
   sendProblem(reply, problem);
 }
@@ -62,6 +62,16 @@ function resultTooLarge(error: unknown): Error | null {
   const sizes = `${String(found)} bytes, and the limit is ${String(accepted)}`;
   return new Error(`the function of pool.write returned ${sizes}. Return less, and get the rest with pool.read`);
 }
+
+/** Fastify throws this after the handler has returned, so no line of the application is on the stack. */
+const unsentBigint = (error: unknown): Error | null =>
+  error instanceof TypeError &&
+  error.message === "Do not know how to serialize a BigInt" &&
+  nearestPlace(error) === null
+    ? new Error(
+        "the response has a bigint, which JSON cannot hold. SQLite returns one for an integer beyond 2^53: select cast(… as text), or return String(value)",
+      )
+    : null;
 
 /** Answers in place of an application that wrote to the socket itself. An answer that has begun must not look complete. */
 export function sendRawError(error: unknown, request: FastifyRequest, { raw }: FastifyReply): void {

@@ -182,7 +182,7 @@ export class AppPool implements Pool {
       return scope.claimWrite(name);
     } catch (error) {
       if (scope.isAnswered && isHotspareError(error) && error.code === "HS_WRITE_MISUSE") {
-        const reason = `${scope.line} is answered. Is a \`return\` missing before reply.send? If the write is meant, pass null in place of the request, at ${nearestPlace(error)}`;
+        const reason = `${scope.line}: ${String(error.details["reason"])}, at ${nearestPlace(error)}`;
         this.#log.error({ reason }, "a write of the application was refused");
       }
       throw error;

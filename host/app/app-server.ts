@@ -36,7 +36,8 @@ import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
-import { SlipLog } from "./calls/slip-log.ts";
+import { onDroppedJob } from "./jobs/dropped-jobs.ts";
+import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
@@ -90,6 +91,7 @@ export class AppServer {
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
     if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
+    onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     let isLoading = true;
     warnOfListening(server.fastify, options.log, () => isLoading);
     const contexts: FastifyInstance[] = [];

@@ -207,9 +207,11 @@ export class RequestScope {
   }
 
   #misuse(name: string | null): string | null {
+    if (this.#request.headers.upgrade !== undefined && this.#reply.sent)
+      return "a WebSocket has many messages, so its writes take a key or null in place of the request";
     if (SAFE_METHODS.has(this.#request.method)) return `a ${this.#request.method} request must not write`;
     if (this.#reply.raw.writableEnded)
-      return "the answer was already sent. Is a `return` missing before reply.send? A later write takes null in place of the request";
+      return "the answer was already sent. Is an `await` missing, or a `return` before reply.send? A write that is meant to come later takes null in place of the request";
     if (!this.#names.has(name)) return null;
     return name === null
       ? 'a second write in one request needs a name, as in pool.write(request, "name", (db) => …)'

@@ -5,6 +5,7 @@
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
+  JOB_DROPPED,
   KEY_DOUBTFUL,
   SLIP_FAILED,
   SLIP_INSIDE,
@@ -185,6 +186,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
+    [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>
       mistake(`SQLite took NULL for missing values of \`${text(fields["statement"])}\``, fields),

@@ -29,8 +29,6 @@ interface Call {
   promises: InnerPromises | null;
 }
 
-type Run = (...parameters: readonly Parameter[]) => unknown;
-
 /** So often a statement's calls are traced, which takes some microseconds: the application may mean it. */
 const MAX_TRACES = 100;
 const MAX_STATEMENTS = 1000;
@@ -95,6 +93,8 @@ export class CheckedDbs {
         if (values.length > 0 && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
         db.exec(sql);
+        // Scripts are often long, and seldom have a place for a value.
+        if (/[?:@$]/.test(sql)) this.#look(sql, [], exec);
       });
     const prepare = (sql: string): Statement => this.#guard(call, () => this.#statement(sql, db.prepare(sql), call));
     return { prepare, exec };
@@ -147,7 +147,7 @@ export class CheckedDbs {
   }
 
   /** Afterwards, because a wrong value is an error of its own. */
-  #look(sql: string, parameters: readonly Parameter[], callee: Run): void {
+  #look(sql: string, parameters: readonly Parameter[], callee: (...args: never[]) => unknown): void {
     const missing = this.#missing.find(sql, parameters);
     if (missing === null) return;
     const traces = this.#traces.get(sql) ?? 0;

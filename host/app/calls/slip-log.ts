@@ -11,6 +11,7 @@ export const SLIP_WAITED = "an answer waited for a call of the pool that the app
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
+export const JOB_DROPPED = "a job of the application was not added";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 

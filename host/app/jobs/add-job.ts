@@ -8,6 +8,7 @@ import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { COMMIT_LSN, JOB_TIME, runInCommit } from "./tables/commit-values.ts";
 import { NO_JOB_TABLES } from "./tables/job-tables.ts";
+import { watchStatement } from "./dropped-jobs.ts";
 import { wrongJob } from "./wrong-job.ts";
 
 export interface JobOptions {
@@ -62,8 +63,11 @@ export function addJobWithId(
  * Returns a statement that adds a job, for a worker: `complete(newJob("mail", { id }))` adds it exactly if this job ends.
  * @throws {HotspareError} HS_JOB_INVALID as `addJob`
  */
-export const newJob = (name: string, data: unknown, options: JobOptions = {}): Query =>
-  insertOf(readNew(name, data, options), null);
+export function newJob(name: string, data: unknown, options: JobOptions = {}): Query {
+  const statement = insertOf(readNew(name, data, options), null);
+  watchStatement(statement, name, newJob);
+  return statement;
+}
 
 type Statement = Exclude<Query, string>;
 

@@ -6,6 +6,7 @@ import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
+import { findDroppedJobs } from "./dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -131,7 +132,11 @@ export class JobRun {
       },
     };
     try {
-      await Promise.race([runAsJob(this.claim, async () => await run(job)), stopped]);
+      const work = async (): Promise<void> => {
+        await run(job);
+        findDroppedJobs();
+      };
+      await Promise.race([runAsJob(this.claim, work), stopped]);
       await Promise.race([this.calls.over(), stopped]);
       // Also if the job did not wait for it: what it writes must not get lost.
       const end = this.#end ?? this.#complete([], job.complete);
@@ -181,7 +186,7 @@ export class JobRun {
   async #stepOnce<Result>(title: string, work: () => Result | Promise<Result>): Promise<Result> {
     const { pool } = this.#options;
     const [[known] = []] = await this.#store(() => pool.read("linearizable", step(this.claim, title)));
-    if (known === undefined) throw this.#wrong(`step ${title} was called, but ${LOST}`);
+    if (known === undefined) throw this.#wrong(`step ${title} was called, but ${this.#over ?? LOST}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await work()) ?? null;
     // The end of the job has removed its steps, and no attempt follows that could need the result.

@@ -12,6 +12,7 @@ import { systemClock } from "../../../shared/system-clock.ts";
 import { threadUrl } from "../../../shared/runtime/thread-url.ts";
 import type { AppWorker } from "../app-worker.ts";
 import { importModule } from "../import-module.ts";
+import { onDroppedJob } from "../jobs/dropped-jobs.ts";
 import { LEFT, LOOK_MS, UNANSWERED } from "./busy-limit.ts";
 import { currentJob, onlyJob } from "./current-job.ts";
 import { WorkerClient } from "./worker-client.ts";
@@ -46,6 +47,7 @@ function tellOnlyJob(): void {
 }
 
 onJobFailure((failure) => sendNotice({ type: "failed", ...failure }));
+onDroppedJob((dropped) => sendNotice({ type: "dropped", ...dropped }), { hasHandlers: false });
 onUnknownJob((job) => sendNotice({ type: "unknown", ...job }));
 process.once("message", (message: ToAppWorker) => {
   if (message.type === "start") void run(message.plan);

@@ -4,6 +4,7 @@
  */
 import { writeSync } from "node:fs";
 import type { DoubtfulKey } from "../calls/doubtful-keys.ts";
+import type { DroppedJob } from "../jobs/dropped-jobs.ts";
 import type { CurrentJob } from "./current-job.ts";
 
 export type WorkerNotice =
@@ -12,7 +13,8 @@ export type WorkerNotice =
   | ({ readonly type: "failed" } & JobFailure)
   | ({ readonly type: "unknown" } & UnknownJob)
   | ({ readonly type: "missing" } & MissingValuesNotice)
-  | ({ readonly type: "key" } & DoubtfulKey);
+  | ({ readonly type: "key" } & DoubtfulKey)
+  | ({ readonly type: "dropped" } & DroppedJob);
 
 /** An attempt of a job has failed. */
 export interface JobFailure extends CurrentJob {

@@ -8,7 +8,7 @@ import type { Log } from "../../../shared/log.ts";
 import { ThreadResponder } from "../../../shared/runtime/thread-requests.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import type { LastEnd } from "../app-worker.ts";
-import { KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
+import { JOB_DROPPED, KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
 import { lostOf } from "../jobs/tables/job-statements.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import type { CurrentJob } from "./current-job.ts";
@@ -151,6 +151,7 @@ export class AppWorkerSlot {
       return this.#log.warn({ place, statement, reason }, VALUES_MISSING);
     }
     if (notice.type === "key") return this.#log.warn({ place: notice.place, reason: notice.reason }, KEY_DOUBTFUL);
+    if (notice.type === "dropped") return this.#log.warn({ place: notice.place, reason: notice.reason }, JOB_DROPPED);
     if (notice.type === "unknown") return this.#log.warn({ reason: unknownText(notice) }, "jobs wait");
     const { id, name, token } = notice;
     if (notice.type === "job")

@@ -4,7 +4,7 @@ import { createReadStream } from "node:fs";
 import { unlink } from "node:fs/promises";
 import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { fileTables, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
+import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
 export const schema: SchemaEntry[] = [
   fileTables,
@@ -57,6 +57,9 @@ export default (async (app, { pool }) => {
   app.post("/lost-promise", async () => void unlink("/nowhere/old.png"));
   app.post("/lost-stream", async () => void createReadStream("/nowhere/a.pdf"));
   app.get("/nan", (request) => pool.read(request, (db) => db.prepare("select ? as n").all(Number("x"))));
+  app.get("/exec", (request) => pool.read(request, (db) => (db.exec("select ?"), "ok")));
+  app.get("/new-job", async () => (newJob("mail", null), "ok"));
+  app.get("/large", (request) => pool.read(request, (db) => db.prepare("select 1 << 60 as id").all()));
   app.post("/exit", () => process.exit(1));
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {

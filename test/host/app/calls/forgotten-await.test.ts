@@ -183,7 +183,7 @@ it("values for exec make a request fail", async () => {
 
 it("the log names a write that a hook makes with a request after its answer", async () => {
   expect(await post("/audited")).toBe("200");
-  await until(() => JSON.stringify(logged).includes(`pass null in place of the request, at ${APP}`));
+  await until(() => JSON.stringify(logged).includes(`takes null in place of the request, at ${APP}`));
 });
 
 it("an unknown event and a missing first argument are named", async () => {
@@ -207,6 +207,8 @@ it.each([
   ["/ended", "pool.read", "await"],
   ["/few-names", "all(", "too few values"],
   ["/nan", "all(", "too few values"],
+  ["/exec", "exec(", "too few values"],
+  ["/new-job", "newJob(", "was not added"],
 ])("the log names the line of a mistake that does not make the request fail: %s", async (path, call, what) => {
   const answer = await fetch(`${address}${path}`);
   expect(answer.status).toBe(200);
@@ -246,6 +248,12 @@ it.each([
   const failed = logged.find(({ msg }) => msg === "a request failed");
   expect(failed?.place).toContain(placeOf(path, call));
   expect(failed?.err?.message).toContain(advice);
+});
+
+it("the log says where a bigint in a response comes from", async () => {
+  expect((await fetch(`${address}/large`)).status).toBe(500);
+  await until(() => logged.some(({ msg }) => msg === "a request failed"));
+  expect(logged[0]?.err?.message).toContain("SQLite returns one for an integer beyond 2^53");
 });
 
 it("the log names the line at which the stream of an answer fails after its first piece", async () => {

@@ -106,6 +106,7 @@ export default runJobs({
     retries: 0,
   },
   /** Adds another job in the commit that ends it. */
+  drops: { run: () => void newJob("count", null) },
   chain: { run: ({ data, complete }) => complete(newJob("count", null, { key: String(data) })) },
   /** Runs so rarely that no test sees it. */
   leap: { run: ({ id, complete }) => complete(effect(id)), every: "0 2 29 2 *", zone: "Europe/Berlin" },

@@ -1,4 +1,5 @@
 /** Jobs in real worker processes, on a pool without failover. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { until } from "../../../until.ts";
 import { add, ask, effects, ended, errors, jobs, restart, useJobService } from "./job-service.ts";
@@ -88,6 +89,19 @@ test("a job adds another one with its end, once for each name and key", async ()
   await add("slow", { options: { key: "7" } });
   await ended();
   expect((await effects()).toSorted()).toEqual(["count 7", "slow 7"]);
+});
+
+test("the log names a statement of newJob that a job drops, and none that it uses", async () => {
+  await add("chain", { data: 8 });
+  await ended();
+  await add("drops");
+  const dropped = () => errors.filter(({ msg }) => String(msg).includes("was not added"));
+  await until(() => dropped().length > 0);
+  const lines = readFileSync(new URL("./job-worker.ts", import.meta.url), "utf8").split("\n");
+  const place = `job-worker.ts:${lines.findIndex((line) => line.includes("drops:")) + 1}:`;
+  expect(dropped()).toMatchObject([
+    { place: expect.stringContaining(place), reason: expect.stringMatching(/complete$/) },
+  ]);
 });
 
 test("a job without a handler waits, and one that takes too long fails", async () => {

@@ -1,0 +1,70 @@
+/**
+ * Finds statements of `newJob` that an application drops, because it takes the function for `addJob`. Their jobs would never
+ * exist. This is only a warning: a program may make a statement, and then decide against it.
+ */
+import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
+import { currentJob, type CurrentJob } from "../workers/current-job.ts";
+
+export interface DroppedJob {
+  /** File and line of the application; `null`: unknown. */
+  readonly place: string | null;
+  readonly reason: string;
+}
+
+interface Watch {
+  readonly tell: (dropped: DroppedJob) => void;
+  /** Whether this thread runs handlers. They have no later use for a statement, unlike a worker. */
+  readonly hasHandlers: boolean;
+  /** What is to be checked when each job has returned. */
+  readonly checks: WeakMap<CurrentJob, (() => void)[]>;
+  readonly places: Set<string | null>;
+}
+
+/** An application may bring its own copy of this module. */
+const KEY = Symbol.for("hotspare.dropped-jobs");
+const shared = globalThis as { [KEY]?: Watch };
+/** Each place is named once, and no more of them than this. */
+const MAX_PLACES = 100;
+/** Of one attempt of a job. */
+const MAX_CHECKS = 1000;
+
+export function onDroppedJob(tell: Watch["tell"], { hasHandlers }: Pick<Watch, "hasHandlers">): void {
+  shared[KEY] = { tell, hasHandlers, checks: new WeakMap(), places: new Set() };
+}
+
+/** Notes whether anybody reads the SQL of the statement. `callee`: the function that the application has called. */
+export function watchStatement(
+  statement: readonly unknown[],
+  name: string,
+  callee: (...args: never[]) => unknown,
+): void {
+  const [watch, job] = [shared[KEY], currentJob()];
+  if (watch === undefined || (job === null && !watch.hasHandlers)) return;
+  const checks = job === null ? [] : (watch.checks.get(job) ?? []);
+  if (checks.length >= MAX_CHECKS) return;
+  const [sql] = statement;
+  const trace = traceCall(callee);
+  let isRead = false;
+  const get = (): unknown => {
+    isRead = true;
+    return sql;
+  };
+  Object.defineProperty(statement, 0, { get, enumerable: true });
+  const check = (): void => {
+    if (isRead || watch.places.size >= MAX_PLACES) return;
+    const place = placeOfCall(trace, null);
+    if (watch.places.has(place)) return;
+    watch.places.add(place);
+    const cure = job === null ? "Call addJob(db, commit, name, data) in pool.write" : "Pass it to complete";
+    watch.tell({ place, reason: `newJob only returns the statement that adds ${name}. ${cure}` });
+  };
+  if (job === null) return void setImmediate(check);
+  checks.push(check);
+  watch.checks.set(job, checks);
+}
+
+/** Call it in a job whose function has returned. */
+export function findDroppedJobs(): void {
+  const job = currentJob();
+  for (const check of (job === null ? undefined : shared[KEY]?.checks.get(job)) ?? []) check();
+}
