@@ -196,6 +196,7 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
       if (this.#delivery.head.isEventStream) return this.#endEvents(this.#delivery.head);
       return this.#breakOff();
     }
+    if (!sent) this.#parkTimer.countAttempt();
     this.#retryOrFail({ executed: sent ? (this.#isHeld ? "held" : "yes") : "no" });
   }
 

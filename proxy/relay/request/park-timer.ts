@@ -4,6 +4,7 @@ import type { Clock } from "../../../shared/clock.ts";
 export class ParkTimer {
   readonly #clock: Clock;
   #enteredMs = 0;
+  #leftMs = 0;
   #sumMs = 0;
   #parked = false;
   #entering = false;
@@ -21,6 +22,11 @@ export class ParkTimer {
     return this.#sumMs;
   }
 
+  /** The last attempt got no connection, so its time was waiting, too. Else slow refusals would let a request wait for long. */
+  countAttempt(): void {
+    this.#sumMs += this.#clock.monotonicMs() - this.#leftMs;
+  }
+
   /** Starts the timer around `enter`. If the wait ends within that call, it does not count. */
   start(enter: () => void): void {
     this.#enteredMs = this.#clock.monotonicMs();
@@ -30,8 +36,9 @@ export class ParkTimer {
   }
 
   stop(): void {
+    this.#leftMs = this.#clock.monotonicMs();
     if (this.#entering) return;
     this.#parked = true;
-    this.#sumMs += this.#clock.monotonicMs() - this.#enteredMs;
+    this.#sumMs += this.#leftMs - this.#enteredMs;
   }
 }
