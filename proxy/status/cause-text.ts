@@ -8,6 +8,7 @@ const WORDS: Readonly<Record<string, string>> = {
   hung: "hangs in its main thread",
   "data-unreachable": "gets no requests",
   clock: "has a wrong clock",
+  certificate: "has an expired certificate",
   rejected: "rejects messages of proxies",
   invalid: "sends answers that cannot be read",
 };

@@ -15,6 +15,7 @@ import { entryOf } from "../../shared/wire/pool-entry.ts";
 import { brokenProgram, longStart } from "../../shared/wire/program-report.ts";
 import { releaseName, releaseOf } from "../../shared/wire/release-name.ts";
 import type { HostReport, PoolReport } from "../../shared/wire/reports.ts";
+import { EXPIRED, hasExpired } from "../../shared/wire/eligibility.ts";
 import { vaultOutage, vaultRemark } from "../../shared/wire/vault-outage.ts";
 import { enteringText } from "../../shared/wire/work.ts";
 import { backupStatus } from "./backup-status.ts";
@@ -149,7 +150,7 @@ function poolView(seen: SeenPool, heard: Heard) {
 /**
  * Returns why nobody can write; `null`: somebody can. A primary without the vault answers reads of its own state, and no
  * writes. A pool without a primary waits for the vault if no host can write to it. `read-only`: the primary can write to
- * the vault, and yet refuses writes.
+ * the vault, and yet refuses writes. A primary whose certificate has expired gets only what fits into open connections.
  */
 function writeProblem({ id, state, primary }: SeenPool, { hosts, wallMs }: Heard) {
   if (state === "taking-over" || state === "exported") return null;
@@ -161,6 +162,9 @@ function writeProblem({ id, state, primary }: SeenPool, { hosts, wallMs }: Heard
   const probed = writing.map((host) => ({ host: host.id, probe: probeOf(host) ?? { ok: true, ageMs: 0 } }));
   const outage = vaultOutage(probed, wallMs);
   if (outage !== null) return { state: "vault-unavailable", trouble: knownVaultText(outage) };
+  const report = primary === null ? null : (writing[0]?.report ?? null);
+  if (report !== null && hasExpired(report))
+    return { state: "waiting", trouble: `${primary} cannot serve: ${EXPIRED}` };
   const refused = primary === null ? undefined : entryOf(writing[0]?.report?.pools ?? [], id)?.writesRefused;
   return refused === undefined ? null : { state: "read-only", trouble: `${primary} refuses writes: ${refused}` };
 }

@@ -32,8 +32,16 @@ export function ineligibilityOf(report: HostReport, { pool, vaultId, hangMs }: E
   if (!report.candidate) return "it is no candidate (candidate: false)";
   if (vaultId !== null && report.vaultId !== vaultId) return "it is on another vault";
   const entry = entryOf(report.pools, pool);
-  return entry === null ? absenceOf(report, pool) : (notReadyReason(entry) ?? hangProblemOf(entry, hangMs));
+  if (entry === null) return absenceOf(report, pool);
+  return notReadyReason(entry) ?? hangProblemOf(entry, hangMs) ?? (hasExpired(report) ? EXPIRED : null);
 }
+
+export const EXPIRED = "its certificate of tls.data has expired, so proxies get no new connection to it";
+const EXPIRED_CONCERN = /^(?:tls\.\w+\.cert, )*tls\.data\.cert[,:].*the certificate of .* expired on /;
+
+/** Returns whether the certificate of the host's data address has expired. A host that distrusts its clock cannot tell. */
+export const hasExpired = (report: Partial<Pick<HostReport, "certificates" | "quarantined">>): boolean =>
+  !isQuarantined(report) && (report.certificates ?? []).some(({ reason }) => EXPIRED_CONCERN.test(reason));
 
 /** Returns whether the host has the pool in its configuration, and will take part in it in a moment. */
 export const isOpening = ({ opening = [] }: Pick<HostReport, "opening">, pool: string): boolean =>

@@ -48,6 +48,34 @@ describeWith(["faketime"], "a primary that dies after all certificates have expi
   });
 });
 
+describeWith(["faketime"], "a primary whose certificate for requests expires", () => {
+  test("loses its pool to a host whose certificate has not", async () => {
+    const authority = new Authority("lasting CA", 90);
+    onTestFinished(() => authority.remove());
+    const clocks = new WallClocks();
+    onTestFinished(() => clocks.remove());
+    const placement = { ...ON_LOOPBACK, environment: (id: string) => clocks.environment(id) };
+    const extra = `tls: { data: { cert: node.crt, key: node.key, ca: "${authority.ca}" } }`;
+    const nodes = await Nodes.make({ hosts: 3, proxies: 2, copies: true, placement, extra });
+    onTestFinished(() => nodes.end());
+    for (const [at, id] of [...nodes.ids, "."].entries()) {
+      const { cert, key } = authority.issue(`node-${at}`, {
+        days: id === "host-c" || !id.startsWith("host") ? 60 : 30,
+      });
+      copyFileSync(cert, join(nodes.folder, id, "node.crt"));
+      copyFileSync(key, join(nodes.folder, id, "node.key"));
+    }
+    nodes.startAll();
+    expect(await nodes.served()).toBe("host-a");
+    await until(async () => (await nodes.status()).pools[0]?.standbys.length === 2);
+
+    for (const id of nodes.ids) clocks.move(id, 31 * DAY_S);
+    await until(async () => (await nodes.primary()) === "host-c");
+    const headers = { "content-type": "application/json" };
+    expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT", headers, body: "{}" })).status).toBe(201);
+  });
+});
+
 test("a machine that lacks the new CA is named while its old connections still work, until it has that CA", async () => {
   const [old, next] = [new Authority("old CA"), new Authority("new CA")];
   onTestFinished(() => void [old.remove(), next.remove()]);

@@ -20,7 +20,7 @@ export type PrimaryOpinion =
   | { readonly type: "serving" }
   | { readonly type: "wait"; readonly untilMs: number }
   /** It serves, but has a problem that justifies an order only if another host is better off. */
-  | { readonly type: "sick"; readonly cause: "storage" | "clock"; readonly troubleMs: number }
+  | { readonly type: "sick"; readonly cause: "storage" | "clock" | "certificate"; readonly troubleMs: number }
   | { readonly type: "lost"; readonly cause: string; readonly troubleMs: number; readonly isHard: boolean };
 
 type DownHost = HostHealth & { readonly verdict: Extract<Verdict, { type: "down" }> };
@@ -111,6 +111,9 @@ function judgeServing(owner: HostHealth, hosts: Hosts, nowMs: number, settings: 
   const hangs = owner.report !== null && isTooBusyToWrite(owner.report.body) && settings.hangMs <= settings.storageMs;
   if (stalledMs >= settings.storageMs && !hangs && others.some(isBetter))
     return { type: "sick", cause: "storage", troubleMs: nowMs - (stalledMs - settings.storageMs) };
+  // Heartbeats use open connections, and go on while more and more requests find none.
+  if (owner.expiredMs !== null && others.some(({ expiredMs }) => expiredMs === null))
+    return { type: "sick", cause: "certificate", troubleMs: owner.expiredMs };
   const hasBetterClock = others.some((health) => !isHostQuarantined(health));
   return isHostQuarantined(owner) && hasBetterClock
     ? { type: "sick", cause: "clock", troubleMs: owner.distrustedMs ?? nowMs }

@@ -10,7 +10,7 @@
  */
 import type { NodeId } from "../../../shared/ids.ts";
 import { nextMomentMs } from "../../../shared/runtime/next-moment.ts";
-import { vaultProblemOf } from "../../../shared/wire/eligibility.ts";
+import { hasExpired, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
 import {
   afterAnswer,
@@ -59,6 +59,8 @@ export interface HostHealth {
   readonly writesSinceMs: number | null;
   /** Since when it says that it distrusts its own clock; `null`: it trusts it. */
   readonly distrustedMs: number | null;
+  /** Since when it says that the certificate of its data address has expired; `null`: it does not. */
+  readonly expiredMs: number | null;
 }
 
 export type HealthEvent =
@@ -108,6 +110,7 @@ export const newHostHealth = (host: NodeId, nowMs: number): HostHealth => ({
   wasUp: false,
   writesSinceMs: null,
   distrustedMs: null,
+  expiredMs: null,
 });
 
 export function stepHealth(
@@ -202,6 +205,7 @@ function takeReport(
     control,
     backMs,
     distrustedMs,
+    expiredMs: hasExpired(body) ? (health.expiredMs ?? nowMs) : null,
     writesSinceMs,
     patience: afterRoundTrip(health.patience, nowMs - sentMs, nowMs, settings),
     report: { body, sentMs, roundTripMs: nowMs - sentMs },

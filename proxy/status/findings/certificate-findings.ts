@@ -17,6 +17,9 @@ const ADD_CA = "add the new CA to the ca files of all other machines, unless the
 const SHARE_CAS =
   "put the CAs of the certificates of all machines into tls.control.ca on each machine, and check that each certificate names the address of its machine: nodes apply the files within seconds";
 
+const RENEW =
+  "renew the certificate that has expired, on one of these two machines. If you just have, wait: proxies try again within 15 s";
+
 const isOfTrial = ({ reason }: Concern): boolean => reason.includes(NO_NEW_CONNECTIONS);
 
 /** Returns what to do if the certificate itself may be good; `null`: it has to be replaced. */
@@ -24,7 +27,7 @@ function caCure(concern: Concern): string | null {
   const { id, reason, isQuarantined } = concern;
   if (reason.includes("is not valid before") || (isQuarantined && reason.includes("expired on")))
     return `${setClockOf(`the machine of ${id}`)}. If it is right, replace the certificate`;
-  if (isOfTrial(concern)) return SHARE_CAS;
+  if (isOfTrial(concern)) return /has.expired/i.test(reason) ? RENEW : SHARE_CAS;
   return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : authorityCure(concern.reason);
 }
 

@@ -227,6 +227,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
     unfit: /which this application does not know/,
     mend: "update the application on its machine, and restart the host",
   },
+  {
+    unfit: /^its certificate of/,
+    mend: "replace the files of tls.data on its machine: nodes apply them within seconds",
+  },
   { unfit: /^(?:it is )?restoring/, mend: "wait: the host reads the state from the vault" },
   {
     unfit: new RegExp(`^${UNUSABLE_FOLDER}`),

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { A, B, bootOf, C, fence, MAIN, primary, report, World, SETTINGS } from "../world.ts";
 import { hex } from "../../fake-host.ts";
+import { statusOf } from "../../admin/status-of.ts";
 import type { HostReport } from "../../../../shared/wire/reports.ts";
 
 /** Returns how often host-b is asked while this time passes without news. */
@@ -421,6 +422,39 @@ describe("a host that distrusts its own clock", () => {
       { type: "quarantine", node: B, reason: off.quarantined },
       { type: "quarantine", node: B, reason: null },
     ]);
+  });
+});
+
+describe("a host whose certificate has expired", () => {
+  const reason = "tls.control.cert, tls.data.cert: the certificate of CN=m expired on 2026-01-01T00:00:00.000Z";
+  const expired = { certificates: [{ reason, isRejected: true }] };
+  const following = (host: typeof B, more = {}): ReturnType<typeof report> =>
+    report(host, { fence: fence(A, 1), slot: host === B ? 12 : 11 }, more);
+
+  it("is replaced by one whose certificate has not", () => {
+    const world = new World().atWork();
+    world.nowMs += 1;
+    world.heard(B, following(B, expired)).heard(A, primary(A, 1, expired));
+    expect(world.take()).toEqual(["host-c deposes 1"]);
+  });
+
+  it("keeps its pool if all have expired, and the status does not call it served", () => {
+    const world = new World().atWork();
+    world.nowMs += 1;
+    world
+      .heard(B, following(B, expired))
+      .heard(C, following(C, expired))
+      .heard(A, primary(A, 1, expired));
+    expect([world.take(), world.view().state]).toEqual([[], "serving"]);
+    expect(statusOf(world).pools[0]).toMatchObject({ state: "waiting", trouble: expect.stringContaining("expired") });
+  });
+
+  it("stays a candidate if only its own wrong clock says so", () => {
+    const world = new World().atWork();
+    world.nowMs += 1;
+    const off = { ...expired, quarantined: "its clock is years ahead" };
+    world.heard(B, following(B, off)).heard(C, following(C, off));
+    expect(world.dead(A).take()).toEqual(["host-b deposes 1"]);
   });
 });
 
