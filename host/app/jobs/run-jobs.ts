@@ -7,7 +7,7 @@ import { rest, sleep } from "../../../shared/clock.ts";
 import type { AppWorker, AppWorkerOptions, Query, WorkerPool } from "../app-worker.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import type { Slip } from "../calls/pool-calls.ts";
-import { tellJobFailure, tellUnknownJob } from "../workers/worker-notices.ts";
+import { noteJobs, tellJobFailure, tellUnknownJob } from "../workers/worker-notices.ts";
 import { checkJobs } from "./check-jobs.ts";
 import { insist, isLost } from "./insist.ts";
 import { failureStack, failureText } from "./failure-text.ts";
@@ -38,7 +38,11 @@ const PAUSE_MS = 200;
 /** @throws {HotspareError} HS_JOB_INVALID */
 export function runJobs(jobs: Jobs): AppWorker {
   checkJobs(jobs);
-  return (options) => new JobRunner(jobs, options).run();
+  noteJobs("defined");
+  return (options) => {
+    noteJobs("started");
+    return new JobRunner(jobs, options).run();
+  };
 }
 
 /** The code that has failed. */

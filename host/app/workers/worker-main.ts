@@ -17,7 +17,7 @@ import { LEFT, LOOK_MS, UNANSWERED } from "./busy-limit.ts";
 import { currentJob, onlyJob } from "./current-job.ts";
 import { WorkerClient } from "./worker-client.ts";
 import type { FromAppWorker, ToAppWorker, AppWorkerConfig } from "./worker-messages.ts";
-import { onJobFailure, onUnknownJob, sendNotice } from "./worker-notices.ts";
+import { hasUnstartedJobs, onJobFailure, onUnknownJob, sendNotice } from "./worker-notices.ts";
 
 const MAX_REASON_LETTERS = 2000;
 
@@ -94,6 +94,8 @@ async function run({
         watchdog.postMessage("look");
     },
   });
+  // Other workers may leave the jobs to the first one.
+  if (number === 1 && !client.signal.aborted && hasUnstartedJobs()) sendNotice({ type: "idle", module });
   await stopped;
   process.exit();
 }

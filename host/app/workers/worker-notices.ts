@@ -13,6 +13,8 @@ export type WorkerNotice =
   | ({ readonly type: "failed" } & JobFailure)
   | ({ readonly type: "unknown" } & UnknownJob)
   | ({ readonly type: "missing" } & MissingValuesNotice)
+  /** The function of the worker has returned without starting the jobs that its module defines. */
+  | { readonly type: "idle"; readonly module: string }
   | ({ readonly type: "key" } & DoubtfulKey)
   | ({ readonly type: "dropped" } & DroppedJob);
 
@@ -56,7 +58,9 @@ export function sendNotice(notice: WorkerNotice): void {
 /** Jobs and the process of their worker may come from two copies of Hotspare. */
 const FAILURE = Symbol.for("hotspare.job-failure");
 const UNKNOWN = Symbol.for("hotspare.unknown-job");
+const JOBS = Symbol.for("hotspare.jobs-state");
 const place = globalThis as {
+  [JOBS]?: "defined" | "started";
   [FAILURE]?: (failure: JobFailure) => void;
   [UNKNOWN]?: (job: UnknownJob) => void;
 };
@@ -72,3 +76,10 @@ export function onJobFailure(hear: (failure: JobFailure) => void): void {
 export function onUnknownJob(hear: (job: UnknownJob) => void): void {
   place[UNKNOWN] = hear;
 }
+
+export function noteJobs(state: "defined" | "started"): void {
+  if (place[JOBS] !== "started") place[JOBS] = state;
+}
+
+/** Whether this process has called `runJobs`, and never what that returned. */
+export const hasUnstartedJobs = (): boolean => place[JOBS] === "defined";

@@ -152,6 +152,10 @@ export class AppWorkerSlot {
     }
     if (notice.type === "key") return this.#log.warn({ place: notice.place, reason: notice.reason }, KEY_DOUBTFUL);
     if (notice.type === "dropped") return this.#log.warn({ place: notice.place, reason: notice.reason }, JOB_DROPPED);
+    if (notice.type === "idle") {
+      const reason = `${notice.module} has returned without starting its jobs. Write: export default runJobs({ … })`;
+      return this.#log.warn({ reason }, "no job runs");
+    }
     if (notice.type === "unknown") return this.#log.warn({ reason: unknownText(notice) }, "jobs wait");
     const { id, name, token } = notice;
     if (notice.type === "job")

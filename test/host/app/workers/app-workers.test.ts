@@ -184,3 +184,9 @@ it("a worker ends when its host stands still, because another host may serve by 
   expect(how).toBe("it was killed by SIGKILL");
   expect(isBusy()).toBe(true);
 });
+
+it("the log names a worker that returns without starting its jobs", async () => {
+  await start({ module: moduleOf("idle-worker") });
+  await until(() => logged.some(({ msg }) => msg === "no job runs"), PATIENCE);
+  expect(logged.find(({ msg }) => msg === "no job runs")?.reason).toMatch(/idle-worker\.ts has returned without/);
+});
