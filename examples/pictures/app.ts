@@ -1,5 +1,4 @@
 /** Pictures with a title: the bytes lie in the vault, and change in one commit with the row that describes them. */
-import { Readable } from "node:stream";
 import { fileTables, type App, type SchemaEntry } from "hotspare";
 
 export const schema: SchemaEntry[] = [
@@ -32,6 +31,6 @@ export default (async (app, { pool }) => {
     const file = await pool.read(request, (db) => pool.files.find(db, { folder, path: request.params.id }));
     if (file === null) return reply.callNotFound();
     reply.headers({ "content-type": file.type, "content-length": file.bytes });
-    return reply.send(Readable.from(pool.files.read(file), { objectMode: false }));
+    return reply.send(pool.files.read(file));
   });
 }) satisfies App;

@@ -4,9 +4,9 @@
  */
 import { Readable } from "node:stream";
 import { STATUS_CODES } from "node:http";
-import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyError, FastifyReply, FastifyRequest, RouteOptions } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
-import { nearestPlace } from "../../shared/runtime/application-place.ts";
+import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { makeProblem, problemOf, PROBLEM_TYPE, type Problem } from "../../shared/wire/problem.ts";
 
@@ -23,6 +23,14 @@ const MISTAKES: ReadonlySet<string> = new Set([
   "HS_FILE_DAMAGED",
 ]);
 
+const DECLARED = Symbol("where the application declares the route");
+
+/** Call it while the application declares the route. Errors of `fetch`, of files and of serialisers have no line of its own. */
+export function noteRoutePlace(route: Pick<RouteOptions, "config">): void {
+  const config = { ...route.config, [DECLARED]: withLongStacks(() => nearestPlace(new Error("route"))) };
+  route.config = config;
+}
+
 /** Fastify's error handler. `isLogged`: operators know of the error already. */
 export function sendErrorResponse(
   error: unknown,
@@ -35,7 +43,7 @@ export function sendErrorResponse(
   const hasLeft = request.raw.errored !== null && request.raw.errored === error;
   const isOfApplication = !isHotspareError(error) || MISTAKES.has(error.code);
   const err = resultTooLarge(error) ?? unsentBigint(error) ?? (problem.status >= 500 && isOfApplication ? error : NONE);
-  if (err !== NONE && !hasLeft && !isLogged) logFailure(request, err, nearestPlace(error));
+  if (err !== NONE && !hasLeft && !isLogged) logFailure(request, err, error);
   sendProblem(reply, problem);
 }
 
@@ -44,11 +52,13 @@ export function logLateFailure(payload: unknown, request: FastifyRequest, { raw 
   if (!(payload instanceof Readable)) return;
   payload.once("error", (error) => {
     // A client that left has ended the stream itself.
-    if (raw.headersSent && !raw.destroyed) logFailure(request, error, nearestPlace(error));
+    if (raw.headersSent && !raw.destroyed) logFailure(request, error, error);
   });
 }
 
-function logFailure({ log, method, url: path, headers }: FastifyRequest, err: unknown, place: string | null): void {
+function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
+  const { log, method, url: path, headers, routeOptions } = request;
+  const place = nearestPlace(thrown) ?? (routeOptions.config as { [DECLARED]?: string | null })[DECLARED] ?? null;
   log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
 }
 

@@ -271,7 +271,12 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
     clear: checked("clear", (...call: Parameters<Files["clear"]>) => files.clear(...call)),
     find: checked("find", (...call: Parameters<Files["find"]>) => files.find(...call)),
     list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
-    read: checked("read", (...call: Parameters<Files["read"]>) => files.read(...call)),
+    // Fastify sends a stream, and would make `{}` of a generator.
+    read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
+      if (Object(file) !== file)
+        throw misuse("pool.files.read got no file: pool.files.find returns null for a missing one");
+      return Readable.from(files.read(file, range), { objectMode: false });
+    }),
   };
 }
 

@@ -30,7 +30,7 @@ import type { PoolAccess } from "../commit/pool-access.ts";
 import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
-import { logLateFailure, sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
+import { logLateFailure, noteRoutePlace, sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
@@ -192,6 +192,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     else scope.calls.enter(done);
   });
   fastify.addHook("onRoute", (route) => {
+    noteRoutePlace(route);
     const { handler } = route;
     route.handler = function (request, reply) {
       const scope = pool.scopeOf(request);

@@ -2,7 +2,6 @@
  * Sends a file, or the requested range of it, as a stream. Files come from users but share the origin with everything
  * else here. So browsers must neither run anything in them nor guess another type.
  */
-import { Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError } from "../../shared/errors.ts";
 import type { ByteRange, FileEntry, Files } from "../app/files.ts";
@@ -35,7 +34,7 @@ export function sendFile(files: Files, file: FileEntry, request: FastifyRequest,
   });
   if (request.method === "HEAD") return reply.send();
   // If reading fails, the answer is shorter than announced, and its connection is reset.
-  return reply.send(Readable.from(files.read(file, { start, end }), { objectMode: false }));
+  return reply.send(files.read(file, { start, end }));
 }
 
 /**

@@ -5,7 +5,7 @@
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
-import type { Db, Parameter, Row, Statement } from "../../store/sqlite/db.ts";
+import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { InnerPromises } from "./inner-promises.ts";
 import type { SlipLog } from "./slip-log.ts";
 import { noteError } from "./unhandled-failures.ts";
@@ -101,8 +101,8 @@ export class CheckedDbs {
   }
 
   #statement(sql: string, statement: Statement, call: Call): Statement {
-    const checked = <Result>(run: (...parameters: readonly Parameter[]) => Result) => {
-      const callee = (...parameters: readonly Parameter[]): Result => {
+    const checked = <Result>(run: (...parameters: Values) => Result) => {
+      const callee = (...parameters: Values): Result => {
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
         return result;
@@ -147,7 +147,7 @@ export class CheckedDbs {
   }
 
   /** Afterwards, because a wrong value is an error of its own. */
-  #look(sql: string, parameters: readonly Parameter[], callee: (...args: never[]) => unknown): void {
+  #look(sql: string, parameters: Values, callee: (...args: never[]) => unknown): void {
     const missing = this.#missing.find(sql, parameters);
     if (missing === null) return;
     const traces = this.#traces.get(sql) ?? 0;

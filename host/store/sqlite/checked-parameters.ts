@@ -4,7 +4,7 @@
  * In other places it refuses an object, but says neither what it found nor what to pass.
  */
 import { isAnyArrayBuffer, isPromise } from "node:util/types";
-import type { Parameter } from "./db.ts";
+import type { Parameter, Values } from "./db.ts";
 import { placesIn } from "./sql-tokens.ts";
 
 /** What to do instead, by the name of the class. */
@@ -24,7 +24,8 @@ const ACCEPTED =
  *
  * @throws {TypeError} with the code that `node:sqlite` has for it, if one is no value for SQLite
  */
-export function checkedParameters(sql: string, parameters: readonly Parameter[]): readonly Parameter[] {
+export function checkedParameters(sql: string, values: Values): readonly Parameter[] {
+  const parameters = values as readonly Parameter[];
   const first: unknown = parameters[0];
   if (!isObject(first)) return parameters.map(bound);
   if (!isNamedList(first, sql, parameters.length - 1)) throw wrongType(first, 1);
@@ -62,14 +63,13 @@ const isBytes = (value: unknown): value is ArrayBufferLike | ArrayBufferView =>
   ArrayBuffer.isView(value) || isAnyArrayBuffer(value);
 
 /**
- * Also true of an object from another context (`node:vm`), and of a row that a statement returned. An object that can
- * name no place is meant as a value if the statement has a place for it beside the `others`.
+ * Also true of an object from another context (`node:vm`), of a row that a statement returned, and of Fastify's
+ * `params` and `query`. An object that can name no place is meant as a value if the statement has a place for it beside the `others`.
  */
 function isNamedList(value: object, sql: string, others: number): value is Readonly<Record<string, Parameter>> {
   if (typeof value === "function" || Array.isArray(value)) return false;
   const prototype = Object.getPrototypeOf(value) as object | null;
-  const isPlain =
-    prototype === null || (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, "hasOwnProperty"));
+  const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
   if (!isPlain || !sql.includes("?")) return isPlain;
   const { values, names } = placesIn(sql);
   return values <= others || Object.keys(value).some((key) => names.length > 0 || /^\??\d+$/.test(key));

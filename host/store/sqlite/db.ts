@@ -6,11 +6,14 @@ export interface Db {
 }
 
 export interface Statement {
-  get(...parameters: readonly Parameter[]): Row | undefined;
-  all(...parameters: readonly Parameter[]): Row[];
-  iterate(...parameters: readonly Parameter[]): IterableIterator<Row>;
-  run(...parameters: readonly Parameter[]): Ran;
+  get(...parameters: Values): Row | undefined;
+  all(...parameters: Values): Row[];
+  iterate(...parameters: Values): IterableIterator<Row>;
+  run(...parameters: Values): Ran;
 }
+
+/** Values for places such as `:name` come first, in one object. */
+export type Values = readonly Parameter[] | readonly [Readonly<Record<string, Parameter>>, ...Parameter[]];
 
 export interface Ran {
   /** Number of rows that the statement itself changed. */

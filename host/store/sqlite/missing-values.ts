@@ -2,7 +2,6 @@
  * Finds places of a statement for which an application passes no value. `node:sqlite` binds NULL there, and programs may
  * rely on it.
  */
-import type { Parameter } from "./db.ts";
 import { placesIn, type Places } from "./sql-tokens.ts";
 
 /** Texts whose places are remembered; others are usually generated for one use. */
@@ -13,7 +12,7 @@ export class MissingValues {
   readonly #places = new Map<string, Places>();
 
   /** Returns what is missing, for people; `null`: nothing. */
-  find(sql: string, parameters: readonly Parameter[]): string | null {
+  find(sql: string, parameters: readonly unknown[]): string | null {
     const { values, names } = this.#placesOf(sql);
     const first: unknown = parameters[0];
     // What `Number` makes of a missing field. SQLite stores NULL for it, too.

@@ -60,6 +60,15 @@ export default (async (app, { pool }) => {
   app.get("/exec", (request) => pool.read(request, (db) => (db.exec("select ?"), "ok")));
   app.get("/new-job", async () => (newJob("mail", null), "ok"));
   app.get("/large", (request) => pool.read(request, (db) => db.prepare("select 1 << 60 as id").all()));
+  app.get<{ Querystring: Record<string, string> }>("/named", (request) =>
+    pool.read(request, (db) => db.prepare("select :name as name").get(request.query)),
+  );
+  app.post("/download", async (request) => {
+    const content = await pool.files.store(Readable.from([Buffer.from("bytes")]));
+    const place = { folder: "f", path: "download", type: "text/plain" };
+    const { value } = await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
+    return pool.files.read(value);
+  });
   app.post("/exit", () => process.exit(1));
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {

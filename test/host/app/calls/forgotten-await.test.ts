@@ -250,10 +250,20 @@ it.each([
   expect(failed?.err?.message).toContain(advice);
 });
 
+it("the query of a request serves as named values", async () => {
+  expect(await (await fetch(`${address}/named?name=ann`)).json()).toEqual({ name: "ann" });
+});
+
+it("a handler sends a file by returning what pool.files.read gives", async () => {
+  expect(await (await fetch(`${address}/download`, { method: "POST" })).text()).toBe("bytes");
+});
+
 it("the log says where a bigint in a response comes from", async () => {
   expect((await fetch(`${address}/large`)).status).toBe(500);
   await until(() => logged.some(({ msg }) => msg === "a request failed"));
   expect(logged[0]?.err?.message).toContain("SQLite returns one for an integer beyond 2^53");
+  // No line of the application is on the stack.
+  expect(logged[0]?.place).toContain(placeOf("/large", "app.get"));
 });
 
 it("the log names the line at which the stream of an answer fails after its first piece", async () => {

@@ -91,15 +91,15 @@ export class PlainCopy {
     const statement = this.database.prepare(text);
     statement.setReadBigInts(true);
     return {
-      get: (...parameters) =>
+      get: (...parameters: readonly Parameter[]) =>
         toSafeIntegers(this.#run(text, () => statement.get(...parameters.map(bound))) as Row | undefined),
-      all: (...parameters) =>
+      all: (...parameters: readonly Parameter[]) =>
         this.#run(text, () => statement.all(...parameters.map(bound))).map((row) => toSafeIntegers(row as Row)),
-      iterate: (...parameters) => {
+      iterate: (...parameters: readonly Parameter[]) => {
         const first = this.#run(text, () => statement.get(...parameters.map(bound))) as Row | undefined;
         return (first === undefined ? [] : [toSafeIntegers(first)]).values();
       },
-      run: (...parameters) => {
+      run: (...parameters: readonly Parameter[]) => {
         const { changes, lastInsertRowid } = this.#run(text, () => statement.run(...parameters.map(bound)));
         return { changes: Number(changes), lastInsertRowid };
       },
