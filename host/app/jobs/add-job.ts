@@ -8,7 +8,7 @@ import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { COMMIT_LSN, JOB_TIME, runInCommit } from "./tables/commit-values.ts";
 import { NO_JOB_TABLES } from "./tables/job-tables.ts";
-import { watchStatement } from "./dropped-jobs.ts";
+import { watchStatement } from "../workers/dropped-jobs.ts";
 import { wrongJob } from "./wrong-job.ts";
 
 export interface JobOptions {

@@ -6,7 +6,7 @@ import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
-import { findDroppedJobs } from "./dropped-jobs.ts";
+import { findDroppedJobs } from "../workers/dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";

@@ -3,7 +3,7 @@
  * exist. This is only a warning: a program may make a statement, and then decide against it.
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
-import { currentJob, type CurrentJob } from "../workers/current-job.ts";
+import { currentJob, type CurrentJob } from "./current-job.ts";
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
