@@ -22,6 +22,7 @@ import {
   type ProbeEstimator,
 } from "./probe-estimator.ts";
 import { afterMistake, afterRoundTrip, longestStretch, NO_PATIENCE, stretchOf, type Patience } from "./patience.ts";
+import { afterProbe, afterProbeAnswered, isPrompt, NOT_PROMPT, type Promptness } from "./promptness.ts";
 import type { FailoverSettings } from "./timing.ts";
 
 export type DownReason = "refused" | "missed" | "data-unreachable" | "hung";
@@ -91,6 +92,8 @@ const CONFIRMATIONS = 5;
 const CALM_INTERVALS = 4;
 /** Nobody reaches the data address of a standby. Once the primary is in trouble, all are probed at once. */
 const UNUSED_INTERVALS = 16;
+/** A host that has been down for so many times the allowed silence is probed less often. */
+const LONG_SILENCES = 4;
 const never = Number.NEGATIVE_INFINITY;
 
 export const newHostHealth = (host: NodeId, nowMs: number): HostHealth => ({
@@ -312,7 +315,26 @@ function sendDue(health: HostHealth, nowMs: number, settings: FailoverSettings):
   };
 }
 
+/**
+ * A host that is short of CPU needs it for each probe, too. At the usual rate its queues would only grow, and no time limit
+ * would be long enough.
+ */
 function gapMs(health: HostHealth, nowMs: number, settings: FailoverSettings): number {
+  const usualMs = usualGapMs(health, nowMs, settings);
+  if (isConfirming(health, nowMs, settings)) return usualMs;
+  const stretch = isLongSilent(health, nowMs, settings)
+    ? longestStretch(settings)
+    : stretchOf(health.patience, settings);
+  return Math.min(usualMs * stretch, CALM_INTERVALS * settings.intervalMs);
+}
+
+/** A host that refuses connections has no queue, and is to be found at once when it has restarted. */
+function isLongSilent({ verdict, control, data }: HostHealth, nowMs: number, { silentMs }: FailoverSettings): boolean {
+  const isLate = control.lastFailure === "timeout" || data.lastFailure === "timeout";
+  return verdict.type === "down" && isLate && nowMs - verdict.sinceMs >= LONG_SILENCES * silentMs;
+}
+
+function usualGapMs(health: HostHealth, nowMs: number, settings: FailoverSettings): number {
   if (health.pace === "urgent") return settings.urgentIntervalMs;
   if (health.pace === "ordered") return settings.suspectIntervalMs;
   if (health.verdict.type === "up" && health.pace === "calm") return CALM_INTERVALS * settings.intervalMs;
@@ -330,29 +352,3 @@ function isConfirming({ control, data }: HostHealth, nowMs: number, { confirmMs 
   const refusedMs = Math.max(control.refusedSinceMs ?? never, data.refusedSinceMs ?? never);
   return nowMs - refusedMs < CONFIRMATIONS * confirmMs;
 }
-
-/**
- * Recognises a host that answers each probe at once. Its silence says more than that of a host on a busy machine, so it
- * is asked again early, and is down sooner. Pure.
- */
-interface Promptness {
-  /** Since when it has answered each probe at once; `null`: the last one not. */
-  readonly sinceMs: number | null;
-  /** When the first probe was sent that is not answered yet; `null`: all are. */
-  readonly waitingMs: number | null;
-}
-
-const NOT_PROMPT: Promptness = { sinceMs: null, waitingMs: null };
-
-const afterProbe = (before: Promptness, nowMs: number): Promptness =>
-  before.waitingMs === null ? { ...before, waitingMs: nowMs } : before;
-
-/** Counts from the first probe without an answer, even if this one answers a later probe. */
-function afterProbeAnswered({ sinceMs, waitingMs }: Promptness, nowMs: number, settings: FailoverSettings): Promptness {
-  const isPrompt = waitingMs === null || nowMs - waitingMs <= settings.promptMs;
-  return { sinceMs: isPrompt ? (sinceMs ?? nowMs) : null, waitingMs: null };
-}
-
-/** Does not change while a probe waits for its answer. */
-const isPrompt = ({ sinceMs, waitingMs }: Promptness, nowMs: number, settings: FailoverSettings): boolean =>
-  sinceMs !== null && (waitingMs ?? nowMs) - sinceMs >= settings.promptForMs;

@@ -211,3 +211,23 @@ describe("the probes of a proxy", () => {
     expect(probes(world).filter((type) => type === "probe").length).toBeGreaterThan(2);
   });
 });
+
+describe("a host that has been down for some seconds", () => {
+  /** Returns how many heartbeats it gets in ten seconds, each of which fails in this way. */
+  function heartbeats(kind: "timeout" | "refused"): number {
+    const world = new World().atWork();
+    const fail = (): World => world.after(50).failed(A, kind).dataFailed(A, kind);
+    for (let ms = 0; ms < 6000; ms += 50) fail();
+    world.effects = [];
+    for (let ms = 0; ms < 10_000; ms += 50) fail();
+    return probes(world).filter((type) => type === "probe").length;
+  }
+
+  it("is probed once a second if it answers late, so that an overloaded one can catch up", () => {
+    expect(heartbeats("timeout")).toBe(10);
+  });
+
+  it("is probed as often as ever if it refuses connections", () => {
+    expect(heartbeats("refused")).toBe(40);
+  });
+});
