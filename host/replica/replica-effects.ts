@@ -4,6 +4,7 @@
  * and ends the node.
  */
 import { sleep, type Clock } from "../../shared/clock.ts";
+import { restAfterListingMs } from "../core/policy/poll-intervals.ts";
 import { assert, HotspareError, isHotspareError, isUndurable, reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
@@ -156,11 +157,13 @@ export class ReplicaEffects {
   }
 
   #list({ call, from, isQuiet = false }: Effect & { type: "list" }): void {
-    const { reader, state } = this.#options;
+    const { reader, state, clock } = this.#options;
+    const beganMs = clock.monotonicMs();
     (isQuiet ? reader.listQuiet(from) : reader.list(from, state().applied?.slot ?? null)).then(
       (listing) => {
         this.#logVaultProblem(null);
-        this.#options.dispatch({ type: "listed", call, listing, reason: "" });
+        const restMs = state().settings.yields === true ? restAfterListingMs(clock.monotonicMs() - beganMs) : 0;
+        this.#options.dispatch({ type: "listed", call, listing, reason: "", restMs });
       },
       (error: unknown) => {
         if (isUndurable(error)) this.#options.recordSyncFailure(error);

@@ -166,6 +166,8 @@ function buildReplica(
       schema: app.schema.map(({ id }) => id),
       listIntervalMs: Math.max(intervals.listIntervalMs, dependencies.pollMs),
       asksOthers: isBucket(vaultPlace),
+      // A bucket is always slow, and seldom listed.
+      yields: intervals.yields && !isBucket(vaultPlace),
       ...reloadableSettingsOf(dependencies, config),
     },
     vault,

@@ -3,6 +3,7 @@
  * nothing with the other pools that could hang. Its tick shows that it is alive. A fatal error ends only this thread,
  * and the main thread opens its pools again.
  */
+import { constants, getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Cancel } from "../../shared/clock.ts";
 import { assert, unreachable } from "../../shared/errors.ts";
@@ -38,7 +39,15 @@ assert(parentPort !== null, "the thread of an executor is started by `ThreadExec
 const port = parentPort;
 const { own, bootId, vaultPlace, capabilities, config, path, tick, isTerminal } = workerData as ExecutorThreadData;
 
-const { reportMs, measureMs } = pollIntervalsOf(config.pools.length);
+const { reportMs, measureMs, yields } = pollIntervalsOf(config.pools.length);
+/**
+ * The system shares a host's CPU time among its threads. Beside dozens of others, those that answer probes and pass requests on
+ * would get too little of it, and proxies would take an overloaded host for a dead one. On Linux this lowers only this thread,
+ * and those that it starts.
+ */
+const YIELDING_STEPS = 5;
+if (yields && process.platform === "linux")
+  setPriority(Math.min(constants.priority.PRIORITY_LOW, getPriority() + YIELDING_STEPS));
 
 const clock = systemClock;
 const log = await processLog(own.id, isTerminal);

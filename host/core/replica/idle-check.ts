@@ -47,14 +47,14 @@ export function startIdleCheck(state: ReplicaState, primary: Primary, now: numbe
 export function onIdleListing(
   state: ReplicaState,
   primary: Primary,
-  listing: JournalListing | null,
+  { listing, restMs = 0 }: { readonly listing: JournalListing | null; readonly restMs?: number },
   now: number,
 ): ReplicaStep {
   if (listing === null) return noChange(scheduleCheck(state, primary, now));
   if (isVaultBehind(primary.idleCheck.from, listing)) return onMissed(state, primary, now);
   const next = slotAfter(primary.head);
   const seen: Primary = { ...primary, idleCheck: { ...primary.idleCheck, misses: 0 } };
-  if (!listing.slots.includes(next) || isPublishing(primary)) return noChange(scheduleCheck(state, seen, now));
+  if (!listing.slots.includes(next) || isPublishing(primary)) return noChange(scheduleCheck(state, seen, now + restMs));
   return readOne(state, seen, "next", next);
 }
 

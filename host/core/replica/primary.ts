@@ -120,7 +120,7 @@ function onListed(
 ): ReplicaStep {
   const { takenBy, publicationCall, idleCheck } = primary;
   if (takenBy && event.call === publicationCall) return concludeDeposition(state, primary, takenBy, event.listing);
-  return event.call === idleCheck.call ? onIdleListing(state, primary, event.listing, now) : noChange(state);
+  return event.call === idleCheck.call ? onIdleListing(state, primary, event, now) : noChange(state);
 }
 
 function onOpened(

@@ -56,7 +56,7 @@ export function stepStandby(state: ReplicaState, phase: Standby, event: ReplicaE
     case "listed":
       if (activity.type !== "listing" || activity.call !== event.call) return noChange(state);
       return event.listing
-        ? onListing(state, activity.tries, event.listing, now)
+        ? onListing(state, { tries: activity.tries, restMs: event.restMs ?? 0 }, event.listing, now)
         : onListingFailed(state, event.reason, now);
     case "read":
       if (activity.type !== "reading" || activity.call !== event.call) return noChange(state);
@@ -92,14 +92,19 @@ function onTick(
   return noChange(state);
 }
 
-function onListing(state: ReplicaState, tries: number, found: JournalListing, now: number): ReplicaStep {
+function onListing(
+  state: ReplicaState,
+  { tries, restMs }: { readonly tries: number; readonly restMs: number },
+  found: JournalListing,
+  now: number,
+): ReplicaStep {
   const { failedSlot } = state;
   if (isStuck(state.alarm) && failedSlot !== null) return onStuck(state, failedSlot, found, now);
   const verdict = evaluateListing(state.applied, found);
   switch (verdict.type) {
     case "caught-up": {
       const quietListings = state.quietListings + 1;
-      return pause(atHead({ ...state, quietListings }, now), nextListingMs(state, now), 0);
+      return pause(atHead({ ...state, quietListings }, now), nextListingMs(state, now + restMs), 0);
     }
     case "read":
       return read({ ...state, quietListings: 0 }, { ...found, atMs: now }, verdict.from, verdict.to, tries);

@@ -36,6 +36,8 @@ export interface ReplicaSettings {
   readonly listIntervalMs: number;
   /** Whether the other hosts are asked for news before a listing, because that costs money. Default: they are not. */
   readonly asksOthers?: boolean;
+  /** Whether a slow listing without news delays the next one. Default: it does not. */
+  readonly yields?: boolean;
   readonly rejoin: "auto" | "manual";
 }
 
@@ -237,7 +239,14 @@ export type ReplicaEvent =
   /** The journal may have new records. */
   | { readonly type: "journal-changed" }
   | { readonly type: "ordered"; readonly ticket: number; readonly order: TakeoverOrder }
-  | { readonly type: "listed"; readonly call: number; readonly listing: JournalListing | null; readonly reason: string }
+  | {
+      readonly type: "listed";
+      readonly call: number;
+      readonly listing: JournalListing | null;
+      readonly reason: string;
+      /** By how much to delay the next listing if this one has no news. */
+      readonly restMs?: number;
+    }
   | { readonly type: "read"; readonly call: number; readonly range: RecordRange }
   | { readonly type: "synced"; readonly call: number; readonly error: HotspareError | null }
   | { readonly type: "put"; readonly call: number; readonly result: PutResult }

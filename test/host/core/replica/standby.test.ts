@@ -80,6 +80,14 @@ describe("a standby that follows the journal", () => {
     expect(script.tick(100)).toHaveLength(1);
   });
 
+  test("rests after a slow listing without news, but not when it hears of a record", () => {
+    const script = following(history(3), 2);
+    const listing = { slots: [slot(2)], checkpoints: [] };
+    script.send({ type: "listed", call: script.asked("list").call, listing, reason: "", restMs: 2000 });
+    expect(script.tick(2000)).toEqual([]);
+    expect(script.send({ type: "journal-changed" })).toMatchObject([{ type: "list" }]);
+  });
+
   test("in a bucket may ask other hosts before a listing, but never when the vault itself must settle a doubt", () => {
     const chain = history(2);
     const fence = chain.fence("host-c");
