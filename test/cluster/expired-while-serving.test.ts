@@ -105,3 +105,19 @@ test("a machine that lacks the new CA is named while its old connections still w
   trust("host-b", old, next);
   await until(async () => !(await isSaid()));
 });
+
+test("a key that does not fit the certificate of the page makes no pool unserved and no proxy down", async () => {
+  const authority = new Authority("page CA");
+  onTestFinished(() => authority.remove());
+  const page = authority.issue("page");
+  const nodes = await Nodes.make({ hosts: 2, extra: `tls: { admin: { cert: "${page.cert}", key: "${page.key}" } }` });
+  onTestFinished(() => nodes.end());
+  nodes.startAll();
+  await until(async () => /main +serving/.test(await nodes.output("status")));
+
+  copyFileSync(authority.issue("next").key, page.key);
+  const doctor = await nodes.output("doctor");
+  expect(doctor).toContain("it does not belong to");
+  expect(doctor).not.toContain("is not served");
+  expect(await nodes.output("status")).toMatch(/proxy-1 +unknown/);
+});

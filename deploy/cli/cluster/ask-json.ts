@@ -19,8 +19,8 @@ export interface Question {
 
 export type JsonAnswer<T extends TSchema> =
   | { readonly body: Static<T>; readonly status: number }
-  /** `answered`: there was a response, but not from the expected node. */
-  | { readonly body: null; readonly reason: string; readonly answered: boolean };
+  /** `answered`: there was a response, but not from the expected node. `isUntrusted`: something listens, and TLS failed. */
+  | { readonly body: null; readonly reason: string; readonly answered: boolean; readonly isUntrusted?: boolean };
 
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
 const NO_NODE = "the response is not from a node of this cluster";
@@ -36,7 +36,8 @@ export async function askNode(question: Question, accept = "*/*"): Promise<HttpE
 /** Returns the response only if it matches `schema`. */
 export async function askJson<T extends TSchema>(question: Question, schema: T): Promise<JsonAnswer<T>> {
   const answer = await askNode(question, "application/json");
-  if (answer.type !== "answered") return { body: null, reason: answer.reason, answered: false };
+  if (answer.type !== "answered")
+    return { body: null, reason: answer.reason, answered: false, isUntrusted: answer.type === "untrusted" };
   const found = parseJson(answer.body);
   return Check(schema, found)
     ? { body: found, status: answer.status }

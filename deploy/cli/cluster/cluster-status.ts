@@ -101,7 +101,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     copyOf: config.copyOf,
     ...shown,
     configHash: config.hash,
-    proxies: asked.map(({ id, view, reason }) => {
+    proxies: asked.map(({ id, view, reason, isUntrusted = false }) => {
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
       return {
@@ -109,7 +109,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
         id,
         ...(view
           ? { health: "up", agrees: sameView(view, chosen), reason }
-          : heardOf(id, chosen, reason ?? "", hidden.has(id))),
+          : heardOf(id, chosen, reason ?? "", hidden.has(id) || isUntrusted)),
         differs: differenceText(view ?? heardView(id, chosen), chosen),
         clockOffsetMs,
         clockErrorMs,
@@ -165,7 +165,11 @@ export async function hiddenProxies(
 
 const entryOf = ({ proxies = [] }: View, proxy: string) => proxies.find(({ id }) => id === proxy);
 
-type Asked = { readonly view: View; readonly reason: null } | { readonly view: null; readonly reason: string };
+/** `isUntrusted`: TLS failed, which says nothing about the health of the proxy. */
+type Asked = { readonly isUntrusted?: boolean } & (
+  | { readonly view: View; readonly reason: null }
+  | { readonly view: null; readonly reason: string }
+);
 
 const NOT_TOLD = { ...OF_PROXY.from(null), quarantined: null, version: null, issued: [], speaks: null, node: null };
 
@@ -182,7 +186,12 @@ async function askProxy(
 ): Promise<Asked> {
   const question = { address, path: "/api/v1/status", sockets: sockets.admin, clock, timeoutMs: TIMEOUT_MS };
   const asked = await askJson(question, View);
-  if (asked.body === null) return { view: null, reason: `${formatAddress(address)}: ${asked.reason}` };
+  if (asked.body === null)
+    return {
+      view: null,
+      reason: `${formatAddress(address)}: ${asked.reason}`,
+      isUntrusted: asked.isUntrusted ?? false,
+    };
   const { cluster: found, self = id } = asked.body;
   if (found === cluster && self === id) return { view: asked.body, reason: null };
   // Admin addresses are on loopback: instead of another machine's proxy, one of this machine may answer.

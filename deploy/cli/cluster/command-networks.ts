@@ -14,12 +14,21 @@ export const openCommandNetworks = <Section extends TlsSection>(
   more: Pick<NetworkOptions, "onUnusable"> = {},
 ): Promise<Networks<Section>> => Networks.open(sections, { tls, under: systemSockets, clock, log: silentLog, ...more });
 
-/** `null`: the certificates cannot be used, which the doctor reports. */
-export const socketsIfUsable = (
+/**
+ * `null`: the certificates of `tls.control` cannot be used. The doctor reports that, as it does for those of `tls.admin`, without
+ * which the hosts still tell whether they serve.
+ */
+export async function socketsIfUsable(
   config: Config,
   context: CommandContext,
-): Promise<Pick<NodeSockets, "admin" | "control"> | null> =>
-  openCommandNetworks(config, ["admin", "control"], context).then(
-    ({ sockets }) => sockets,
-    () => null,
-  );
+): Promise<Pick<NodeSockets, "admin" | "control"> | null> {
+  try {
+    const [{ sockets: control }, { sockets: admin }] = await Promise.all([
+      openCommandNetworks(config, ["control"], context),
+      openCommandNetworks(config, ["admin"], context, { onUnusable: () => undefined }),
+    ]);
+    return { admin: admin.admin, control: control.control };
+  } catch {
+    return null;
+  }
+}
