@@ -36,7 +36,7 @@ import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
-import { onDroppedJob } from "./workers/dropped-jobs.ts";
+import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";

@@ -8,7 +8,8 @@ import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { COMMIT_LSN, JOB_TIME, runInCommit } from "./tables/commit-values.ts";
 import { NO_JOB_TABLES } from "./tables/job-tables.ts";
-import { watchStatement } from "../workers/dropped-jobs.ts";
+import { watchStatement } from "../calls/dropped-jobs.ts";
+import { currentJob } from "../workers/current-job.ts";
 import { wrongJob } from "./wrong-job.ts";
 
 export interface JobOptions {
@@ -65,7 +66,7 @@ export function addJobWithId(
  */
 export function newJob(name: string, data: unknown, options: JobOptions = {}): Query {
   const statement = insertOf(readNew(name, data, options), null);
-  watchStatement(statement, name, newJob);
+  watchStatement(statement, name, { callee: newJob, job: currentJob() });
   return statement;
 }
 

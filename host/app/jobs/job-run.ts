@@ -4,9 +4,9 @@ import { jsonText } from "../../store/json-text.ts";
 import type { HotspareError } from "../../../shared/errors.ts";
 import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
-import { runAsJob } from "../workers/current-job.ts";
+import { currentJob, runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
-import { findDroppedJobs } from "../workers/dropped-jobs.ts";
+import { findDroppedJobs } from "../calls/dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -134,7 +134,7 @@ export class JobRun {
     try {
       const work = async (): Promise<void> => {
         await run(job);
-        findDroppedJobs();
+        findDroppedJobs(currentJob());
       };
       await Promise.race([runAsJob(this.claim, work), stopped]);
       await Promise.race([this.calls.over(), stopped]);

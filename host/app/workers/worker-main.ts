@@ -12,7 +12,7 @@ import { systemClock } from "../../../shared/system-clock.ts";
 import { threadUrl } from "../../../shared/runtime/thread-url.ts";
 import type { AppWorker } from "../app-worker.ts";
 import { importModule } from "../import-module.ts";
-import { onDroppedJob } from "./dropped-jobs.ts";
+import { onDroppedJob } from "../calls/dropped-jobs.ts";
 import { LEFT, LOOK_MS, UNANSWERED } from "./busy-limit.ts";
 import { currentJob, onlyJob } from "./current-job.ts";
 import { WorkerClient } from "./worker-client.ts";

@@ -4,7 +4,7 @@
  */
 import { writeSync } from "node:fs";
 import type { DoubtfulKey } from "../calls/doubtful-keys.ts";
-import type { DroppedJob } from "./dropped-jobs.ts";
+import type { DroppedJob } from "../calls/dropped-jobs.ts";
 import type { CurrentJob } from "./current-job.ts";
 
 export type WorkerNotice =

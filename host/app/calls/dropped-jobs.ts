@@ -3,7 +3,6 @@
  * exist. This is only a warning: a program may make a statement, and then decide against it.
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
-import { currentJob, type CurrentJob } from "./current-job.ts";
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
@@ -16,7 +15,7 @@ interface Watch {
   /** Whether this thread runs handlers. They have no later use for a statement, unlike a worker. */
   readonly hasHandlers: boolean;
   /** What is to be checked when each job has returned. */
-  readonly checks: WeakMap<CurrentJob, (() => void)[]>;
+  readonly checks: WeakMap<object, (() => void)[]>;
   readonly places: Set<string | null>;
 }
 
@@ -32,13 +31,16 @@ export function onDroppedJob(tell: Watch["tell"], { hasHandlers }: Pick<Watch, "
   shared[KEY] = { tell, hasHandlers, checks: new WeakMap(), places: new Set() };
 }
 
-/** Notes whether anybody reads the SQL of the statement. `callee`: the function that the application has called. */
-export function watchStatement(
-  statement: readonly unknown[],
-  name: string,
-  callee: (...args: never[]) => unknown,
-): void {
-  const [watch, job] = [shared[KEY], currentJob()];
+export interface Maker {
+  /** The function that the application has called. */
+  readonly callee: (...args: never[]) => unknown;
+  /** The attempt of a job to which that call belongs; `null`: none. */
+  readonly job: object | null;
+}
+
+/** Notes whether anybody reads the SQL of the statement. */
+export function watchStatement(statement: readonly unknown[], name: string, { callee, job }: Maker): void {
+  const watch = shared[KEY];
   if (watch === undefined || (job === null && !watch.hasHandlers)) return;
   const checks = job === null ? [] : (watch.checks.get(job) ?? []);
   if (checks.length >= MAX_CHECKS) return;
@@ -64,7 +66,6 @@ export function watchStatement(
 }
 
 /** Call it in a job whose function has returned. */
-export function findDroppedJobs(): void {
-  const job = currentJob();
+export function findDroppedJobs(job: Maker["job"]): void {
   for (const check of (job === null ? undefined : shared[KEY]?.checks.get(job)) ?? []) check();
 }
