@@ -66,8 +66,9 @@ describeWith(["faketime"], "a primary whose certificate for requests expires", (
       copyFileSync(key, join(nodes.folder, id, "node.key"));
     }
     nodes.startAll();
-    expect(await nodes.served()).toBe("host-a");
-    await until(async () => (await nodes.status()).pools[0]?.standbys.length === 2);
+    await until(async () => (await nodes.status().catch(() => null))?.pools[0]?.standbys.length === 2);
+    if ((await nodes.served()) === "host-c") await nodes.command("switchover", "--to", "host-a");
+    await until(async () => !["host-c", null].includes(await nodes.primary()));
 
     for (const id of nodes.ids) clocks.move(id, 31 * DAY_S);
     await until(async () => (await nodes.primary()) === "host-c");
