@@ -91,7 +91,7 @@ export class AppPool implements Pool {
     const request = PoolCalls.present?.request ?? null;
     const runWithKey = async (): Promise<WriteResult<T>> => {
       const written = await run();
-      slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), request);
+      slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), { work: String(nameOrRun), request });
       return written;
     };
     return this.#track("pool.write", from, runWithKey, trace);
@@ -273,11 +273,22 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
     list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
     // Fastify sends a stream, and would make `{}` of a generator.
     read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
-      if (Object(file) !== file)
-        throw misuse("pool.files.read got no file: pool.files.find returns null for a missing one");
+      checkRead(file, range);
       return Readable.from(files.read(file, range), { objectMode: false });
     }),
   };
+}
+
+/** Wrong arguments would give an empty file. */
+function checkRead(file: unknown, range: unknown): void {
+  const { sha256, bytes } = Object(file) as { readonly sha256?: unknown; readonly bytes?: unknown };
+  if (typeof sha256 !== "string" || typeof bytes !== "number")
+    throw misuse("pool.files.read needs what pool.files.find has returned, which is null for a missing file");
+  const { start, end } = Object(range) as { readonly start?: unknown; readonly end?: unknown };
+  if (range !== undefined && !(Number(start) >= 0 && Number(end) >= 0))
+    throw misuse(
+      "pool.files.read needs a range as { start, end }, with the end exclusive; for the rest pass file.bytes",
+    );
 }
 
 /** Bytes, a text and a stream that was read before would all be stored as an empty file. */

@@ -15,11 +15,25 @@ export const OF_NOTHING = /\bundefined\b|\[object \w+\]/;
 /** Fastify's `request.id`. */
 const REQUEST_ID = /^req-[0-9a-z]+$/;
 const MAX_PLACES = 1000;
+/** So many recent keys are remembered with their use. */
+const MAX_KEYS = 1000;
+
+/** What a write with a key does. Another write under that key is no retry. */
+export interface KeyUse {
+  /** The text of its function, or its SQL. */
+  readonly work: string;
+  /** The attempt of a job in which it is made; absent: none. */
+  readonly attempt?: object | null;
+  /** Method and path; absent: the write belongs to no request. */
+  readonly request?: string | null;
+}
 
 export class DoubtfulKeys {
   readonly #tell: (found: DoubtfulKey) => void;
   /** By place: the key that was replayed there last; `null`: the place was judged. */
   readonly #places = new Map<string, string | null>();
+  /** Oldest first. */
+  readonly #uses = new Map<string, KeyUse>();
 
   constructor(tell: (found: DoubtfulKey) => void) {
     this.#tell = tell;
@@ -28,10 +42,10 @@ export class DoubtfulKeys {
   /**
    * Call it after each write with a key.
    * @param findPlace is called only if there is a doubt, because it takes some time.
-   * @param request method and path; `null`: the write belongs to none.
    */
-  written(key: string, isReplay: boolean, findPlace: () => string | null, request: string | null = null): void {
-    const flaw = flawOf(key, request);
+  written(key: string, isReplay: boolean, findPlace: () => string | null, use: KeyUse): void {
+    const { request = null } = use;
+    const flaw = flawOf(key, request) ?? this.#otherUse(key, isReplay, use);
     const place = flaw !== null || isReplay ? findPlace() : null;
     if (place === null || this.#places.get(place) === null || this.#places.size >= MAX_PLACES) return;
     // A job that is tried again, or a write at each start, has one replay.
@@ -39,8 +53,20 @@ export class DoubtfulKeys {
     this.#places.set(place, null);
     const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
     if (why === null) return;
-    const instead = request === null ? "null, or a key for each piece of work" : "the request, and a name after it";
+    const instead = request === null ? "null, or a key for each write" : "the request, and a name after it";
     this.#tell({ place, reason: `the key "${key}" ${why}, and a write with a used key does nothing. Pass ${instead}` });
+  }
+
+  #otherUse(key: string, isReplay: boolean, use: KeyUse): string | null {
+    const first = this.#uses.get(key);
+    if (isReplay && first !== undefined) {
+      if (first.work !== use.work) return "was used for another write";
+      return use.attempt && use.attempt === first.attempt ? "was used before in this attempt of the job" : null;
+    }
+    this.#uses.set(key, use);
+    const [oldest = key] = this.#uses.keys();
+    if (this.#uses.size > MAX_KEYS) this.#uses.delete(oldest);
+    return null;
   }
 }
 

@@ -17,6 +17,7 @@ import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../s
 import { strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Row } from "../../store/sqlite/db.ts";
+import { currentJob } from "./current-job.ts";
 import type { WorkerNotice } from "./worker-notices.ts";
 
 /** Maximum number of calls that the host has at a time; further ones wait here. */
@@ -80,7 +81,13 @@ export class WorkerClient implements WorkerPool {
     // The line of the application is on the stack only now.
     const trace = typeof key === "string" ? withLongStacks(() => new Error("write")) : null;
     const written = await this.#call<WorkerWritten>({ type: "write", key, queries });
-    if (typeof key === "string") this.#keys.written(key, written.replayed, () => nearestPlace(trace));
+    if (typeof key !== "string") return written;
+    // Values may differ in a retry, such as the time.
+    const work = queries
+      .map((query) => (typeof query === "string" ? query : query[0]))
+      .join(";")
+      .slice(0, MAX_LETTERS);
+    this.#keys.written(key, written.replayed, () => nearestPlace(trace), { work, attempt: currentJob() });
     return written;
   }
 

@@ -69,6 +69,7 @@ export default (async (app, { pool }) => {
     const { value } = await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
     return pool.files.read(value);
   });
+  app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 } as never, { start: 1 } as never));
   app.post("/exit", () => process.exit(1));
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {

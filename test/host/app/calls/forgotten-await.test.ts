@@ -240,6 +240,7 @@ it.each([
   ["POST", "/bigint", "pool.write", "returned a bigint as `total`, which JSON cannot hold. Return String(value)"],
   ["POST", "/promise-inside", "pool.write", "`token` is a promise. Is an `await` missing?"],
   ["POST", "/put", "pool.files.put", "pool.files.put got a promise. Is an `await` missing?"],
+  ["GET", "/half-range", "pool.files.read", "needs a range as { start, end }"],
   ["GET", "/file", "pool.files.read", "pool.files.read got a promise. Is an `await` missing?"],
 ])("the log names the line of a mistake in %s %s, and what to do", async (method, path, call, advice) => {
   const answer = await fetch(`${address}${path}`, { method });

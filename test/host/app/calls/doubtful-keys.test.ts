@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { DoubtfulKeys, type KeyUse } from "../../../../host/app/calls/doubtful-keys.ts";
+
+const attempt = {};
+
+test.each<[string, KeyUse, KeyUse, readonly string[]]>([
+  ["another write", { work: "insert" }, { work: "update" }, ["was used for another write"]],
+  ["a loop in one attempt of a job", { work: "a", attempt }, { work: "a", attempt }, ["in this attempt of the job"]],
+  ["the next attempt of a job", { work: "a", attempt }, { work: "a", attempt: {} }, []],
+  ["a client that asks again", { work: "a", request: "POST /" }, { work: "a", request: "POST /" }, []],
+])("a key that is used again is named only if that is no retry: %s", (_, first, second, words) => {
+  const reasons: string[] = [];
+  const keys = new DoubtfulKeys(({ reason }) => void reasons.push(reason));
+  keys.written("order 7", false, () => "/app.ts:1:1", first);
+  keys.written("order 7", true, () => "/app.ts:2:1", second);
+  expect(reasons).toEqual(words.map((text) => expect.stringContaining(text)));
+});
