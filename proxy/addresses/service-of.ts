@@ -1,13 +1,19 @@
 /** Tells how well a proxy serves its clients, by which balancers and proxies choose who gets them. */
+import type { Config } from "../../shared/config/settings/config.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { exclusionReason } from "../../shared/formats/revisions/decisions.ts";
 import { READY_MS, type Writer } from "../core/addresses/holder-state.ts";
 import type { HostHealth } from "../core/health/host-health.ts";
 import { allPoolsRouted, type ProxyState } from "../core/step.ts";
-import type { ProxyStatus } from "../status/proxy-status.ts";
+import { isShutOut, type ProxyStatus } from "../status/proxy-status.ts";
 import type { Service } from "./address-keeper.ts";
 
-export function serviceOf(state: ProxyState, self: NodeId, accepts: boolean): Service {
+export function serviceOf(
+  state: ProxyState,
+  self: NodeId,
+  accepts: boolean,
+  tls: Pick<Config["tls"], "data">,
+): Service {
   const routed = new Set([...state.routes.values()].flatMap((route) => route?.host ?? []));
   const writers = [...routed].flatMap((host) => writerOf(state.hosts.get(host)) ?? []);
   const writer = writers.toSorted(compareWriters)[0] ?? null;
@@ -17,7 +23,7 @@ export function serviceOf(state: ProxyState, self: NodeId, accepts: boolean): Se
     accepts,
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: routed.size > 0,
-    allRouted: allPoolsRouted(state) && !isStranded,
+    allRouted: allPoolsRouted(state) && !isStranded && !isShutOut(state.own, tls),
     writer,
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };

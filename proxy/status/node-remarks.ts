@@ -17,5 +17,5 @@ export const nodeRemarks = (node: Remarked): readonly string[] => {
     vault?.problem ?? null,
     ...hanging,
     ...alarms,
-  ].filter((remark) => remark !== null);
+  ].filter((remark): remark is string => remark !== null && remark !== "");
 };

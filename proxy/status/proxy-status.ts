@@ -1,4 +1,5 @@
 /** Builds the data of `/api/v1/status` and the page: the view of the cluster, with what only a proxy knows. */
+import { hasExpired, SHUT_OUT } from "../../shared/wire/eligibility.ts";
 import type { PeerClocks } from "../../shared/clocks/peer-clocks.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
@@ -64,7 +65,12 @@ export function proxyStatus(source: StatusSource): ProxyStatus {
   return {
     ...view,
     self,
-    pools: view.pools.map((pool) => ({ ...pool, ...poolOutlook(pool, source) })),
+    pools: view.pools.map((pool) => ({
+      ...pool,
+      ...poolOutlook(pool, source),
+      ...(pool.state === "serving" &&
+        isShutOut(state.own, config.tls) && { state: "waiting", trouble: `the certificate of ${self} ${SHUT_OUT}` }),
+    })),
     hosts: view.hosts.map((host) => ({
       ...host,
       ...clockStatus(host.id, current.has(host.id) ? clocks : null),
@@ -79,6 +85,10 @@ export function proxyStatus(source: StatusSource): ProxyStatus {
     untold: [...source.untold],
   };
 }
+
+/** Whether hosts refuse new connections of this proxy for requests, because its certificate has expired. */
+export const isShutOut = (own: ProxyState["own"], { data }: Pick<Config["tls"], "data">): boolean =>
+  (data?.ca ?? null) !== null && hasExpired(own);
 
 /** Nobody can know which of the two is wrong. */
 function disputeText(dispute: ClockDisagreement | null): string | null {

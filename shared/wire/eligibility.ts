@@ -37,9 +37,11 @@ export function ineligibilityOf(report: HostReport, { pool, vaultId, hangMs }: E
 }
 
 export const EXPIRED = "its certificate of tls.data has expired, so proxies get no new connection to it";
+/** The same of a proxy. */
+export const SHUT_OUT = "has expired, so hosts refuse its new connections";
 const EXPIRED_CONCERN = /^(?:tls\.\w+\.cert, )*tls\.data\.cert[,:].*the certificate of .* expired on /;
 
-/** Returns whether the certificate of the host's data address has expired. A host that distrusts its clock cannot tell. */
+/** Returns whether the node's certificate of `tls.data` has expired. A node that distrusts its clock cannot tell. */
 export const hasExpired = (report: Partial<Pick<HostReport, "certificates" | "quarantined">>): boolean =>
   !isQuarantined(report) && (report.certificates ?? []).some(({ reason }) => EXPIRED_CONCERN.test(reason));
 

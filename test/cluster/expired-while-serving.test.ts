@@ -49,7 +49,7 @@ describeWith(["faketime"], "a primary that dies after all certificates have expi
 });
 
 describeWith(["faketime"], "a primary whose certificate for requests expires", () => {
-  test("loses its pool to a host whose certificate has not", async () => {
+  test("loses its pool to a host whose certificate has not, and such a proxy is not ready", async () => {
     const authority = new Authority("lasting CA", 90);
     onTestFinished(() => authority.remove());
     const clocks = new WallClocks();
@@ -60,7 +60,7 @@ describeWith(["faketime"], "a primary whose certificate for requests expires", (
     onTestFinished(() => nodes.end());
     for (const [at, id] of [...nodes.ids, "."].entries()) {
       const { cert, key } = authority.issue(`node-${at}`, {
-        days: id === "host-c" || !id.startsWith("host") ? 60 : 30,
+        days: ["host-a", "host-b", "proxy-2"].includes(id) ? 30 : 60,
       });
       copyFileSync(cert, join(nodes.folder, id, "node.crt"));
       copyFileSync(key, join(nodes.folder, id, "node.key"));
@@ -74,6 +74,12 @@ describeWith(["faketime"], "a primary whose certificate for requests expires", (
     await until(async () => (await nodes.primary()) === "host-c");
     const headers = { "content-type": "application/json" };
     expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT", headers, body: "{}" })).status).toBe(201);
+
+    const ready = async (id: string): Promise<number> =>
+      (await fetch(`http://127.0.0.1:${nodes.proxies.get(id)?.control}/ready`)).status;
+    const seen = async () => (await nodes.status("proxy-2")).pools[0];
+    await until(async () => (await seen())?.primary === "host-c" && (await seen())?.state === "waiting");
+    expect([await ready("proxy-1"), await ready("proxy-2")]).toEqual([200, 503]);
   });
 });
 

@@ -138,6 +138,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
       // The host may serve the pool on another connection. If not there either, the core probes the host.
       if (head.status === MISDIRECTED && this.#connection === "kept")
         return this.#retry({ executed: "no", way: "enter" });
+      // A first attempt may have been a long poll or an upload, which is no waiting.
+      if (this.#connection === "fresh") this.#parkTimer.countAttempt();
       return this.#retryOrFail({ executed: "no" });
     }
     this.#relay.gate.resetBackoff();

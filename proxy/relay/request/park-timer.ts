@@ -22,7 +22,7 @@ export class ParkTimer {
     return this.#sumMs;
   }
 
-  /** The last attempt got no connection, so its time was waiting, too. Else slow refusals would let a request wait for long. */
+  /** The last attempt reached no primary, so its time was waiting, too. Else slow refusals would let a request wait for long. */
   countAttempt(): void {
     this.#sumMs += this.#clock.monotonicMs() - this.#leftMs;
   }

@@ -2,7 +2,8 @@
 import { trouble, warning } from "./finding-line.ts";
 import { bad, namesOf, step, warn, type Finding } from "./finding.ts";
 import type { JudgedView } from "./judged-view.ts";
-import type { PoolStatus } from "../status-view.ts";
+import type { HostStatus, PoolStatus } from "../status-view.ts";
+import { hasExpired, SHUT_OUT } from "../../../shared/wire/eligibility.ts";
 
 export function partlyReached({ hosts, proxies, pools: own }: JudgedView): readonly Finding[] {
   // Proxies learn of a death one after the other.
@@ -28,12 +29,16 @@ export function partlyReached({ hosts, proxies, pools: own }: JudgedView): reado
 }
 
 /** Returns whether another proxy has a route to the pool's newest primary. No takeover would help then. */
-export const isServedElsewhere = ({ id, epoch }: PoolStatus, { proxies, hosts }: JudgedView): boolean =>
-  proxies.some(({ pools, sees }) =>
-    pools?.some(
-      (seen) =>
-        seen.id === id &&
-        seen.epoch >= epoch &&
-        hosts.some((host) => host.id === seen.primary && host.health === "down" && sees?.[host.id] === "up"),
-    ),
+export const isServedElsewhere = ({ id, epoch, trouble: why }: PoolStatus, { proxies, hosts }: JudgedView): boolean => {
+  const isCutOff = ({ health }: HostStatus): boolean => health === "down" || why?.includes(SHUT_OUT) === true;
+  return proxies.some(
+    ({ pools, sees, certificates = [] }) =>
+      !hasExpired({ certificates }) &&
+      pools?.some(
+        (seen) =>
+          seen.id === id &&
+          seen.epoch >= epoch &&
+          hosts.some((host) => host.id === seen.primary && isCutOff(host) && sees?.[host.id] === "up"),
+      ),
   );
+};

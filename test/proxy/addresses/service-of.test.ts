@@ -12,7 +12,7 @@ const LATE = { ok: false, latencyMs: 1, reason: "a write has not returned for mo
 function serviceWith(probe: Probe): ReturnType<typeof serviceOf> & { readonly nowMs: number } {
   const world = new World().atWork().after(20_000);
   world.heard(A, primary(A, 1, { probe }));
-  return { ...serviceOf(world.state, SELF, true), nowMs: world.nowMs };
+  return { ...serviceOf(world.state, SELF, true, { data: null }), nowMs: world.nowMs };
 }
 
 it("a proxy whose primary writes has a writer", () => {
@@ -36,5 +36,5 @@ it("a proxy is worse off than others when its primary could not write for long, 
 });
 
 it("a proxy without a primary has no writer", () => {
-  expect(serviceOf(new World().state, SELF, true)).toMatchObject({ writer: null, someRouted: false });
+  expect(serviceOf(new World().state, SELF, true, { data: null })).toMatchObject({ writer: null, someRouted: false });
 });
