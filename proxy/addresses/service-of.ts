@@ -19,11 +19,12 @@ export function serviceOf(
   const writer = writers.toSorted(compareWriters)[0] ?? null;
   // Where only short messages get through, a proxy hears the others, but not that another host has taken over.
   const isStranded = writer !== null && !writer.writes && state.seenMs - writer.wroteMs >= READY_MS;
+  const isRefused = isShutOut(state.own, tls);
   return {
     accepts,
     offline: exclusionReason(state.decisions, self) !== null,
-    someRouted: routed.size > 0,
-    allRouted: allPoolsRouted(state) && !isStranded && !isShutOut(state.own, tls),
+    someRouted: routed.size > 0 && !isRefused,
+    allRouted: allPoolsRouted(state) && !isStranded && !isRefused,
     writer,
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };

@@ -38,3 +38,18 @@ it("a proxy is worse off than others when its primary could not write for long, 
 it("a proxy without a primary has no writer", () => {
   expect(serviceOf(new World().state, SELF, true, { data: null })).toMatchObject({ writer: null, someRouted: false });
 });
+
+it("a proxy whose certificate hosts refuse has no route for addresses, although its heartbeats go on", () => {
+  const { state } = new World().atWork();
+  const reason = "tls.data.cert: the certificate of CN=m expired on 2026-01-01T00:00:00.000Z";
+  const expired = { ...state, own: { ...state.own, certificates: [{ reason, isRejected: true }] } };
+  const routedWith = (ca: string | null): readonly boolean[] => {
+    const { someRouted, allRouted } = serviceOf(expired, SELF, true, { data: { cert: "c", key: "k", ca } as never });
+    return [someRouted, allRouted];
+  };
+  // Without a CA hosts ask for no certificate.
+  expect([routedWith("ca.crt"), routedWith(null)]).toEqual([
+    [false, false],
+    [true, true],
+  ]);
+});
