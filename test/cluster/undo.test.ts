@@ -60,6 +60,9 @@ test("deleted rows come back with those that refer to them, later ones stay, and
     found: [{ customer: "ann" }],
   });
   const jobs = await nodes.command("sql", "--json", "select count(*) as jobs from jobs");
+  const twins = await nodes.command("sql", "--json", "select 1 as id, 2 as id");
+  expect(JSON.parse(twins)).toEqual({ rows: [{ id: 1, "id:1": 2 }] });
+  await expect(nodes.command("sql", "select 1; select 2")).rejects.toThrow("several statements");
   expect(JSON.parse(jobs)).toEqual({ rows: [{ jobs: 0 }] });
   await expect(nodes.command("undo", "--at", before, "--table", "Jobs")).rejects.toThrow(/writes Jobs/);
 });

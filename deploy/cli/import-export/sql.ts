@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync, type SQLOutputValue } from "node:sqlite";
 import type { Command } from "commander";
+import { bareSql } from "../../../host/store/sqlite/sql-tokens.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import {
@@ -68,8 +69,13 @@ function query(file: string, select: string): readonly Readonly<Record<string, S
   try {
     db.exec("pragma query_only = on");
     const statement = db.prepare(select);
+    if (bareSql(select.slice(statement.sourceSQL.length)).replaceAll(";", "") !== "")
+      throw new Error("it has several statements, and hotspare sql runs one");
     statement.setReadBigInts(true);
-    return statement.all();
+    statement.setReturnArrays(true);
+    const names = distinct(statement.columns().map(({ name }) => name));
+    const rows = statement.all() as unknown as readonly (readonly SQLOutputValue[])[];
+    return rows.map((row) => Object.fromEntries(names.map((name, at) => [name, row[at] ?? null])));
   } catch (error) {
     const reason = reasonOf(error).includes("readonly database")
       ? "hotspare sql only reads. The application writes, and hotspare undo puts deleted rows back"
@@ -78,6 +84,17 @@ function query(file: string, select: string): readonly Readonly<Record<string, S
   } finally {
     db.close();
   }
+}
+
+/** A join may have several columns of one name. Later ones get a number, as SQLite gives them in a view. */
+function distinct(names: readonly string[]): readonly string[] {
+  const taken = new Set<string>();
+  for (const name of names) {
+    let free = name;
+    for (let count = 1; taken.has(free); count += 1) free = `${name}:${count}`;
+    taken.add(free);
+  }
+  return [...taken];
 }
 
 const cellText = (value: SQLOutputValue | undefined): string =>
