@@ -19,6 +19,7 @@ import type { Pool, ReadRun, Seen, WriteResult, WriteRun } from "./pool.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
+import { checkedPlace, checkRead } from "./calls/file-arguments.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
 import type { SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
@@ -263,13 +264,19 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
     },
     store: (...call) => calls.track("pool.files.store", async () => await store(...call)),
     put: checked("put", (...[db, commit, place, content]: Parameters<Files["put"]>) => {
+      if (content === undefined)
+        throw misuse("pool.files.put takes four arguments: db, commit, the place and the content");
       const { sha256 }: { readonly sha256?: unknown } = Object(content) as object;
       if (typeof sha256 !== "string") throw misuse("pool.files.put needs what pool.files.store has returned");
       return files.put(db, commit, place, content);
     }),
-    delete: checked("delete", (...call: Parameters<Files["delete"]>) => files.delete(...call)),
+    delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) =>
+      files.delete(db, commit, checkedPlace("delete(db, commit, place)", place)),
+    ),
     clear: checked("clear", (...call: Parameters<Files["clear"]>) => files.clear(...call)),
-    find: checked("find", (...call: Parameters<Files["find"]>) => files.find(...call)),
+    find: checked("find", (...[db, place]: Parameters<Files["find"]>) =>
+      files.find(db, checkedPlace("find(db, place)", place)),
+    ),
     list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
     // Fastify sends a stream, and would make `{}` of a generator.
     read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
@@ -277,18 +284,6 @@ function watchedFiles(files: Files, calls: PoolCalls): Files {
       return Readable.from(files.read(file, range), { objectMode: false });
     }),
   };
-}
-
-/** Wrong arguments would give an empty file. */
-function checkRead(file: unknown, range: unknown): void {
-  const { sha256, bytes } = Object(file) as { readonly sha256?: unknown; readonly bytes?: unknown };
-  if (typeof sha256 !== "string" || typeof bytes !== "number")
-    throw misuse("pool.files.read needs what pool.files.find has returned, which is null for a missing file");
-  const { start, end } = Object(range) as { readonly start?: unknown; readonly end?: unknown };
-  if (range !== undefined && !(Number(start) >= 0 && Number(end) >= 0))
-    throw misuse(
-      "pool.files.read needs a range as { start, end }, with the end exclusive; for the rest pass file.bytes",
-    );
 }
 
 /** Bytes, a text and a stream that was read before would all be stored as an empty file. */

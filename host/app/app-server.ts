@@ -218,7 +218,8 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope === null || (!scope.mustWait && !isHeld(reply))) return done(null, finish());
-    if (!scope.hasThrown) slips.waited(scope.calls.open, request);
+    // An answer from inside the function of a call must wait for it, whether or not an `await` is there.
+    if (!scope.hasThrown && CheckedDbs.present === null) slips.waited(scope.calls.open, request);
     holdAnswer(reply, scope, { payload, send: (error) => (error === null ? done(null, finish()) : done(error)) });
   });
 }

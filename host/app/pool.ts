@@ -17,7 +17,7 @@ export type ReadRun<T> = (db: Db, seen: Seen) => T;
 export type Seen = Pick<Commit, "lsn"> & Partial<Pick<Commit, "logTimeMs">>;
 
 export interface WriteResult<T> {
-  /** The value that `run` returned, read back from the stored JSON. A replay returns the same value. */
+  /** The value that `run` returned, read back from the stored JSON, in which `undefined` is `null`. A replay returns the same value. */
   readonly value: T;
   /** LSN of the commit; in a replay, that of the first time. */
   readonly lsn: number;

@@ -7,6 +7,7 @@ import { eventText } from "../../../proxy/status/event-text.ts";
 import {
   JOB_DROPPED,
   KEY_DOUBTFUL,
+  ROWID_STALE,
   SLIP_FAILED,
   SLIP_INSIDE,
   SLIP_UNUSED,
@@ -187,6 +188,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
+    [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>
       mistake(`SQLite took NULL for missing values of \`${text(fields["statement"])}\``, fields),

@@ -23,6 +23,8 @@ interface Call {
   readonly given: (...values: never[]) => unknown;
   readonly request: string | null;
   isOver: boolean;
+  /** Whether a statement of it may have inserted a row. */
+  hasInserted: boolean;
   /** Whether the log has an error of its promises. */
   isTold: boolean;
   /** `null`: there is no reason to watch them. */
@@ -34,6 +36,8 @@ const MAX_TRACES = 100;
 const MAX_STATEMENTS = 1000;
 /** The text of a function that may leave statements to a promise has the first, and later the second. */
 const DEFERS = /\basync\b|\.then\(/;
+const LAST_ROWID = /last_insert_rowid/i;
+const INSERTS = /\b(?:insert|replace)\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
 
 export class CheckedDbs {
@@ -54,7 +58,14 @@ export class CheckedDbs {
    * @throws what it throws, also inside an async function; HS_WRITE_ASYNC, HS_WRITE_MISUSE if it leaves statements undone
    */
   run<Second, Value>(given: (db: Db, second: Second) => Value, db: Db, second: Second, use: DbUse): Value {
-    const call: Call = { given, request: use.request, isOver: false, isTold: false, promises: null };
+    const call: Call = {
+      given,
+      request: use.request,
+      isOver: false,
+      hasInserted: false,
+      isTold: false,
+      promises: null,
+    };
     if (this.#isSuspect(given, use.isWrite)) call.promises = new InnerPromises(true);
     let value: Value;
     let failure: { readonly error: unknown } | null = null;
@@ -93,6 +104,7 @@ export class CheckedDbs {
         if (values.length > 0 && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
         db.exec(sql);
+        call.hasInserted = true;
         // Scripts are often long, and seldom have a place for a value.
         if (/[?:@$]/.test(sql)) this.#look(sql, [], exec);
       });
@@ -105,6 +117,7 @@ export class CheckedDbs {
       const callee = (...parameters: Values): Result => {
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
+        if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
       return callee;
@@ -144,6 +157,12 @@ export class CheckedDbs {
   #tell(call: Call, error: unknown): void {
     if (!call.isTold) this.#slips.inside(error, call.request);
     call.isTold = true;
+  }
+
+  /** All writes share a connection with Hotspare's own statements, so the last id is known only inside one function. */
+  #lookForRowid(sql: string, call: Call, callee: (...args: never[]) => unknown): void {
+    if (LAST_ROWID.test(sql)) this.#slips.staleRowid(placeOfCall(traceCall(callee), null));
+    call.hasInserted = INSERTS.test(sql);
   }
 
   /** Afterwards, because a wrong value is an error of its own. */

@@ -12,6 +12,7 @@ export const SLIP_UNUSED = "an application did not await a call of the pool, and
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const JOB_DROPPED = "a job of the application was not added";
+export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
@@ -61,6 +62,11 @@ export class SlipLog {
   nested(place: string | null, request: string | null): void {
     const reason = "the two do not commit together. Pass `db` to the helper";
     if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
+  }
+
+  staleRowid(place: string | null): void {
+    const reason = "its value is of another write. Return the id from the write that inserts the row";
+    if (this.#isNew(place, ROWID_STALE)) this.#log.warn({ place, reason }, ROWID_STALE);
   }
 
   #isNew(place: string | null, what = ""): boolean {

@@ -70,6 +70,14 @@ export default (async (app, { pool }) => {
     return pool.files.read(value);
   });
   app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 } as never, { start: 1 } as never));
+  app.get("/rowid", (request) => pool.read(request, (db) => db.prepare("select last_insert_rowid()").all()));
+  app.get("/no-folder", (request) => pool.read(request, (db) => pool.files.find(db, { path: "x" } as never)));
+  app.post("/conflict", async (request, reply) => {
+    await pool.write(request, (db) => {
+      db.prepare(INSERT).run("conflict");
+      void reply.code(409).send(db.prepare("select last_insert_rowid() > 0 as isKnown").get());
+    });
+  });
   app.post("/exit", () => process.exit(1));
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {

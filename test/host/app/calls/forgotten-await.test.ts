@@ -207,6 +207,7 @@ it.each([
   ["/ended", "pool.read", "await"],
   ["/few-names", "all(", "too few values"],
   ["/nan", "all(", "too few values"],
+  ["/rowid", "all(", "before this function had inserted"],
   ["/exec", "exec(", "too few values"],
   ["/new-job", "newJob(", "was not added"],
 ])("the log names the line of a mistake that does not make the request fail: %s", async (path, call, what) => {
@@ -240,6 +241,7 @@ it.each([
   ["POST", "/bigint", "pool.write", "returned a bigint as `total`, which JSON cannot hold. Return String(value)"],
   ["POST", "/promise-inside", "pool.write", "`token` is a promise. Is an `await` missing?"],
   ["POST", "/put", "pool.files.put", "pool.files.put got a promise. Is an `await` missing?"],
+  ["GET", "/no-folder", "pool.files.find", "needs a place as { folder, path }"],
   ["GET", "/half-range", "pool.files.read", "needs a range as { start, end }"],
   ["GET", "/file", "pool.files.read", "pool.files.read got a promise. Is an `await` missing?"],
 ])("the log names the line of a mistake in %s %s, and what to do", async (method, path, call, advice) => {
@@ -249,6 +251,11 @@ it.each([
   const failed = logged.find(({ msg }) => msg === "a request failed");
   expect(failed?.place).toContain(placeOf(path, call));
   expect(failed?.err?.message).toContain(advice);
+});
+
+it("the log says nothing of an answer from inside an awaited write, nor of the id that it has inserted", async () => {
+  const answer = await fetch(`${address}/conflict`, { method: "POST" });
+  expect([answer.status, await answer.json(), logged]).toEqual([409, { isKnown: 1 }, []]);
 });
 
 it("the query of a request serves as named values", async () => {
