@@ -171,9 +171,9 @@ describe("a statement", () => {
     replicas.write((db) => {
       const named = db.prepare("insert into t values (:id, :v)");
       named.run(row);
-      named.run({ id: 10, v: -0 } as never);
-      db.prepare("insert into t values (:id, ?)").run({ id: 11 } as never, "mixed");
-      db.prepare("insert into t values (12, ?)").run({} as never, "after nothing");
+      named.run({ id: 10, v: -0 });
+      db.prepare("insert into t values (:id, ?)").run({ id: 11 }, "mixed");
+      db.prepare("insert into t values (12, ?)").run({}, "after nothing");
       db.prepare("insert into t values (?, ?)").run(13, new ArrayBuffer(2) as never);
       db.prepare("update t set v = ? where id = 1").run(new Float32Array(1) as never);
     });

@@ -44,7 +44,7 @@ it("a proxy whose certificate hosts refuse has no route for addresses, although 
   const reason = "tls.data.cert: the certificate of CN=m expired on 2026-01-01T00:00:00.000Z";
   const expired = { ...state, own: { ...state.own, certificates: [{ reason, isRejected: true }] } };
   const routedWith = (ca: string | null): readonly boolean[] => {
-    const { someRouted, allRouted } = serviceOf(expired, SELF, true, { data: { cert: "c", key: "k", ca } as never });
+    const { someRouted, allRouted } = serviceOf(expired, SELF, true, { data: { cert: "c", key: "k", ca } });
     return [someRouted, allRouted];
   };
   // Without a CA hosts ask for no certificate.

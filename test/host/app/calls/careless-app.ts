@@ -69,7 +69,7 @@ export default (async (app, { pool }) => {
     const { value } = await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
     return pool.files.read(value);
   });
-  app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 } as never, { start: 1 } as never));
+  app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 }, { start: 1 } as never));
   app.get("/rowid", (request) => pool.read(request, (db) => db.prepare("select last_insert_rowid()").all()));
   app.get("/no-folder", (request) => pool.read(request, (db) => pool.files.find(db, { path: "x" } as never)));
   app.post("/conflict", async (request, reply) => {
@@ -168,7 +168,7 @@ export default (async (app, { pool }) => {
     return value;
   });
   app.get("/few-names", (request) =>
-    pool.read(request, (db) => db.prepare("select :a as a, :b as b, ':c ?' as c").all({ a: 1 } as never)),
+    pool.read(request, (db) => db.prepare("select :a as a, :b as b, ':c ?' as c").all({ a: 1 })),
   );
   // Awaited, each in its way.
   app.post("/handled-late", async (request, reply) => {
