@@ -80,7 +80,7 @@ test("status says that a proxy's certificate is not trusted", async () => {
   const { code, out } = await status(configOf(await admin(theirs.issue("other")), yamlOf(machine)));
   expect([code, JSON.parse(out)]).toMatchObject([
     69,
-    { proxies: [{ health: "down", reason: expect.stringContaining("certificate") as string }] },
+    { proxies: [{ health: "unknown", reason: expect.stringContaining("certificate") as string }] },
   ]);
 });
 
