@@ -207,9 +207,10 @@ export class RequestScope {
   }
 
   #misuse(name: string | null): string | null {
-    if (this.#request.headers.upgrade !== undefined && this.#reply.sent)
+    const { method, headers } = this.#request;
+    if (method === "GET" && headers.upgrade?.toLowerCase() === "websocket")
       return "a WebSocket has many messages, so its writes take a key or null in place of the request";
-    if (SAFE_METHODS.has(this.#request.method)) return `a ${this.#request.method} request must not write`;
+    if (SAFE_METHODS.has(method)) return `a ${method} request must not write`;
     if (this.#reply.raw.writableEnded)
       return "the answer was already sent. Is an `await` missing, or a `return` before reply.send? A write that is meant to come later takes null in place of the request";
     if (!this.#names.has(name)) return null;

@@ -78,6 +78,10 @@ export default (async (app, { pool }) => {
       void reply.code(409).send(db.prepare("select last_insert_rowid() > 0 as isKnown").get());
     });
   });
+  app.post("/hijacked", async (request, reply) => {
+    reply.hijack();
+    reply.raw.end(await pool.write(request, add("hijacked")).then(() => "written", String));
+  });
   app.post("/exit", () => process.exit(1));
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {

@@ -258,6 +258,15 @@ it("the log says nothing of an answer from inside an awaited write, nor of the i
   expect([answer.status, await answer.json(), logged]).toEqual([409, { isKnown: 1 }, []]);
 });
 
+it("a request that offers h2c is no WebSocket, and writes after its handler has taken the reply over", async () => {
+  const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(`${address}/hijacked`, { method: "POST", headers: { upgrade: "h2c" } }, resolve)
+      .on("error", reject)
+      .end();
+  });
+  expect((await answer.toArray()).join("")).toBe("written");
+});
+
 it("the query of a request serves as named values", async () => {
   expect(await (await fetch(`${address}/named?name=ann`)).json()).toEqual({ name: "ann" });
 });
