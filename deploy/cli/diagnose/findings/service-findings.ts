@@ -214,7 +214,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
     unfit: /its text was changed after it ran/,
     mend: RESTORE_ENTRY,
     shared:
-      "add the text with which that entry ran here to its `replaces`, and restart the hosts that are named here. Other pools of this application may have run the new text, so keep that. See docs/upgrade.md, Several pools with one application",
+      "add the text with which that entry ran here to its `replaces`, and restart the hosts that are named here. Other pools of this application may have run the new text, so keep that. This pool does not run it: put the change into a new entry at the end, too. See docs/upgrade.md, Several pools with one application",
   },
   { unfit: /it ran as number/, mend: RESTORE_ENTRY },
   {
