@@ -25,7 +25,7 @@ const MISTAKES: ReadonlySet<string> = new Set([
 
 const DECLARED = Symbol("where the application declares the route");
 
-/** Call it while the application declares the route. Errors of `fetch`, of files and of serialisers have no line of its own. */
+/** Call it while the application declares the route. Errors of `fetch`, of files and of serialisers name no line of the application. */
 export function noteRoutePlace(route: Pick<RouteOptions, "config">): void {
   const config = { ...route.config, [DECLARED]: withLongStacks(() => nearestPlace(new Error("route"))) };
   route.config = config;

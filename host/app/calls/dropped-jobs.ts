@@ -24,7 +24,7 @@ const KEY = Symbol.for("hotspare.dropped-jobs");
 const shared = globalThis as { [KEY]?: Watch };
 /** Each place is named once, and no more of them than this. */
 const MAX_PLACES = 100;
-/** Of one attempt of a job. */
+/** The watch follows at most so many statements in one attempt of a job. */
 const MAX_CHECKS = 1000;
 
 export function onDroppedJob(tell: Watch["tell"], { hasHandlers }: Pick<Watch, "hasHandlers">): void {
