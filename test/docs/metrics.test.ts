@@ -15,7 +15,8 @@ beforeAll(async () => {
   nodes.startAll();
   await nodes.served();
   await nodes.command("checkpoint");
-  const host = nodes.hosts.get("host-a")?.control ?? 0;
+  // On a busy machine the second host may be the first to serve.
+  const host = nodes.hosts.get((await nodes.status()).pools[0]?.primary ?? "")?.control ?? 0;
   const { control: admin, gossip } = nodes.proxies.get("proxy-1") ?? { control: 0, gossip: 0 };
   await until(async () => (await scrape(host)).get("hotspare_checkpoint_age_seconds")?.samples === 1);
   Object.assign(scraped, { host: await scrape(host), proxy: await scrape(admin), gossip: await scrape(gossip) });
