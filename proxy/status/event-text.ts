@@ -1,5 +1,6 @@
 /** Says what has happened in the cluster: the same on the page, in the log, in `up` and in `hotspare events`. Pure. */
 import { unreachable } from "../../shared/errors.ts";
+import { FENCE_OUTDATED } from "../../shared/wire/eligibility.ts";
 import { largeCommitText } from "../../shared/wire/large-commit.ts";
 import type { AddressEvent } from "../core/addresses/address-events.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
@@ -20,7 +21,8 @@ export function eventText(event: ChangeEvent): EventText {
   switch (event.type) {
     case "served": {
       const { pool, host, epoch, phases } = event;
-      const how = phases === null ? "" : `, ${spanText(phases.totalMs)} after the first sign of trouble`;
+      // A pool in its first epoch has lost no primary.
+      const how = phases === null || epoch === 1 ? "" : `, ${spanText(phases.totalMs)} after the first sign of trouble`;
       return told("ok", `${host} serves ${pool} in epoch ${epoch}${how}`);
     }
     case "verdict": {
@@ -41,9 +43,10 @@ export function eventText(event: ChangeEvent): EventText {
       return told("moving", `${event.host} is ordered to take ${event.pool} over${whyText(event.cause)}`);
     case "order-ended": {
       const { pool, host, outcome, reason } = event;
-      return outcome === "serving" || outcome === "accepted"
-        ? told("ok", `order to ${host} for ${pool}: ${outcome}`, true)
-        : told("warn", `${host} did not take ${pool} over: ${reason || outcome}`);
+      if (outcome === "serving" || outcome === "accepted")
+        return told("ok", `order to ${host} for ${pool}: ${outcome}`, true);
+      // A takeover has happened meanwhile, and has an event of its own.
+      return told("warn", `${host} did not take ${pool} over: ${reason || outcome}`, reason === FENCE_OUTDATED);
     }
     case "pool": {
       const { pool, state, cause } = event;

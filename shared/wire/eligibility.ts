@@ -10,6 +10,9 @@ import type { HostReport, PoolReport } from "./reports.ts";
 /** An entry of the application's schema that the rows of the pool break, as the reason of a host that cannot take over. */
 export const ENTRY_FAILED = /Cannot apply the schema entry/;
 
+/** Why a host refuses an order that comes too late. */
+export const FENCE_OUTDATED = "the fence to depose is not the newest";
+
 export interface EligibilityRules {
   readonly pool: string;
   /** `null`: the vault has no id yet, so any id is right. */

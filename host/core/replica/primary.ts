@@ -9,6 +9,7 @@ import { nextHead, slotAfter, type Head } from "../../../shared/formats/journal/
 import type { RecordHeader, ReleasePayload, EncodedRecord } from "../../../shared/formats/journal/record.ts";
 import { encodeRecord } from "../../../shared/formats/journal/record-codec.ts";
 import { lsn } from "../../../shared/position.ts";
+import { FENCE_OUTDATED } from "../../../shared/wire/eligibility.ts";
 import type {
   BatchFailure,
   Effect,
@@ -155,7 +156,7 @@ function onOrdered(state: ReplicaState, primary: Primary, ticket: number, named:
     ? ({ outcome: "serving", reason: "already serving", fence: primary.fence, timings: primary.timings } as const)
     : ({
         outcome: "refused",
-        reason: "the fence to depose is not the newest",
+        reason: FENCE_OUTDATED,
         fence: primary.fence,
         timings: null,
       } as const);

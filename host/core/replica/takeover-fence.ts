@@ -9,6 +9,7 @@ import { FIRST_WRITE_VERSION } from "../../../shared/formats/journal/record-vers
 import type { EncodedRecord } from "../../../shared/formats/journal/record.ts";
 import { encodeRecord } from "../../../shared/formats/journal/record-codec.ts";
 import { epoch, lsn } from "../../../shared/position.ts";
+import { FENCE_OUTDATED } from "../../../shared/wire/eligibility.ts";
 import { confirmFence } from "./takeover-confirm.ts";
 import {
   requestEffect,
@@ -32,7 +33,7 @@ export function fence(state: ReplicaState, takeover: TakeoverAttempt, now: numbe
   if (state.offline !== null) return refuse(state, takeover, state.offline, now);
   const newest = takeover.verified?.fence ?? null;
   if ((newest?.id ?? null) !== takeover.order.fence) {
-    return refuse(withNewestFence(state, takeover.verified), takeover, "the fence to depose is not the newest", now);
+    return refuse(withNewestFence(state, takeover.verified), takeover, FENCE_OUTDATED, now);
   }
   const { loss } = takeover.order;
   if (loss !== undefined && takeover.verified?.slot !== loss.to) {
