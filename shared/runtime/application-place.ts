@@ -108,6 +108,12 @@ function placesOf(error: unknown): readonly string[] {
     .map(withPath);
 }
 
+/** Returns whether a line of a printed stack is a frame of Hotspare or of Node.js. */
+export function isInnerFrame(line: string): boolean {
+  const place = FRAME.exec(line)?.[1];
+  return place === undefined ? /^\s+at .*\bnode:/.test(line) : isOwn(withPath(place));
+}
+
 /** Node.js names ES modules by their URL, in which a space is `%20`. `place`: a path or URL, with line and column. */
 export function withPath(place: string): string {
   const [, url, line = ""] = /^(file:.+?)((?::\d+){1,2})$/.exec(place) ?? [];

@@ -19,7 +19,7 @@ import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
-import { placeInApplication } from "../../../shared/runtime/application-place.ts";
+import { isInnerFrame, placeInApplication } from "../../../shared/runtime/application-place.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { parseJson } from "../../../shared/versioned-json.ts";
 
@@ -77,7 +77,8 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
 /** Returns what the application or the server has printed; `null`: the line is one of Hotspare or of Node.js. */
 export function printedText(line: string): string | null {
   const fields = line.startsWith("{") ? parseJson(line) : null;
-  if (isFields(fields) && typeof fields["level"] === "number") return fields["program"] ? text(fields["msg"]) : null;
+  if (isFields(fields) && typeof fields["level"] === "number")
+    return fields["program"] && !isInnerFrame(String(fields["msg"])) ? text(fields["msg"]) : null;
   return line.trim() === "" || NOT_PRINTED.test(line) ? null : text(line);
 }
 

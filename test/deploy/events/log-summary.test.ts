@@ -266,8 +266,19 @@ test.each([
   ["{ a: 1 }", "{ a: 1 }"],
   ['{"a":1}', '{"a":1}'],
   [line({ program: true, msg: "TypeError: x" }), "TypeError: x"],
+  [line({ program: true, msg: "    at run (/srv/jobs.ts:3:9)" }), "    at run (/srv/jobs.ts:3:9)"],
+  [line({ program: true, msg: "    at process.tick (node:internal/process/task_queues:105:5)" }), null],
+  [line({ program: true, msg: `    at async JobRun.perform (${process.cwd()}/host/app/jobs/job-run.ts:9:7)` }), null],
   [line({ msg: "the host listens" }), null],
   ['{"level":50,"msg":"ala', null],
 ])("the line %s of a host's log is printed as %s", (text, printed) => {
   expect(printedText(text)).toBe(printed);
+});
+
+test("a slow first start, for which two proxies give an order, is not shown as trouble", () => {
+  const served = line({ event: "served", host: "host-a", epoch: 1, phases: { totalMs: 19_000 } });
+  expect(summarizeLine(served, "proxy-1")?.text).toBe("host-a serves main in epoch 1");
+  const reason = "the fence to depose is not the newest";
+  const refused = line({ event: "order-ended", host: "host-a", outcome: "refused", reason });
+  expect(summarizeLine(refused, "proxy-2")).toBeNull();
 });
