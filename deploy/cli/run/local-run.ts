@@ -204,7 +204,7 @@ class LocalRun {
     let servedMs = Number.POSITIVE_INFINITY;
     for (let told = false; !signal.aborted;) {
       const pools = await this.#pools();
-      const isServed = pools.every((pool) => isAsWanted(pool) && (pool.program?.state ?? "answers") === "answers");
+      const isServed = pools.every((pool) => isAsWanted(pool) && this.#hasServer(pool));
       if (isServed) servedMs = Math.min(servedMs, this.#clock.monotonicMs());
       const isAlone = this.#config.hosts.length === 1 || this.#clock.monotonicMs() - servedMs > STANDBY_MS;
       if (isServed && (isAlone || pools.every(isKept))) return;
@@ -213,6 +213,12 @@ class LocalRun {
       told = late;
       await sleep(this.#clock, POLL_MS, signal).catch(() => undefined);
     }
+  }
+
+  /** A host serves a pool a moment before it says anything of the pool's server. */
+  #hasServer({ id, state, program }: PoolStatus): boolean {
+    const needsOne = state === "serving" && this.#config.pools.some((pool) => pool.id === id && pool.run !== null);
+    return !needsOne || program?.state === "answers";
   }
 
   async #pools(): Promise<readonly PoolStatus[]> {
