@@ -194,9 +194,7 @@ export class JobRun {
     const text = jsonText(result);
     if (text === undefined) throw this.#wrong(`step ${title} returned a ${typeof result}, which JSON cannot hold`);
     if (text.length > MAX_RESULT_LETTERS)
-      throw this.#wrong(
-        `the result of step ${title} is larger than 128 KiB. Store it as a row or a file, and return its name`,
-      );
+      throw this.#wrong(`the result of step ${title} is larger than 128 KiB. Store it in a row, and return its key`);
     await this.#store(() => pool.write(null, ownerOnly(this.claim), keepStep(this.claim, title, text))).catch(
       (error: unknown) => {
         throw isNotOwner(error) ? this.#wrong(`step ${title} ended, but ${this.#over ?? LOST}`) : error;
