@@ -36,7 +36,7 @@ const CLEAR = "\u001B[H\u001B[2J";
 export function statusCommand(command: Command, context: CommandContext): void {
   command
     .description(
-      "Shows pools, hosts and proxies. Exit code 0 if all pools that should be served are served and accept writes, otherwise 69.",
+      "Shows pools, hosts and proxies. Exit code 0 if all pools that should be served accept writes and each floating address has a proxy, otherwise 69.",
     )
     .option("--watch", "refresh every second, until Ctrl-C");
   configuredCommand(command, context, run, "hotspare status --watch --config hotspare.yaml");
@@ -115,7 +115,7 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
     throw new HotspareError("HS_UNREACHABLE", { what: "any node", address, reason: "none of them answers" });
   }
   const unserved = pools.find((pool) => !isAsWanted(pool));
-  if (!unserved) return;
+  if (!unserved) return refuseUnheld(status);
   const { id, state, trouble = null } = unserved;
   const view = { ...status, members: [] };
   const elsewhere = isServedElsewhere(unserved, view)
@@ -125,4 +125,13 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
     .filter((text) => text !== null)
     .join(": ");
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason });
+}
+
+/** Clients of an address that no proxy has reach nothing, however well the pools are. */
+function refuseUnheld({ addresses, pools, source }: ClusterStatus): void {
+  const isExported = (pool: string | null): boolean => pools.some(({ id, exported }) => id === pool && exported);
+  const unheld = addresses.find(({ holder, pool }) => holder === null && !isExported(pool));
+  if (source !== "proxies" || unheld === undefined) return;
+  const reason = "no proxy has this address. Run hotspare doctor";
+  throw new HotspareError("HS_UNREACHABLE", { what: "the cluster", address: unheld.ip, reason });
 }
