@@ -1,3 +1,4 @@
+import { once } from "node:events";
 /** Hooks of real hosts: a failing hook stops a switchover and nothing else; a failover asks no hook, but notifies it. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -51,4 +52,24 @@ test("a hook refuses a switchover, and is not asked when the primary is killed",
   const other = successor === "host-a" ? "host-b" : "host-a";
   await until(() => told().length > 5);
   expect(told().slice(5)).toEqual([`primary ${other} 3 ${successor}`]);
+});
+
+test("node offline says that it waits while a hook refuses, and its advice names the hook", async () => {
+  const veto = join(nodes.folder, "veto");
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  writeFileSync(veto, "");
+  const offline = nodes.startCommand(["node", "offline", "host-a"]);
+  const ended = once(offline, "exit");
+  let err = "";
+  offline.stderr?.on("data", (chunk) => (err += String(chunk)));
+
+  await until(() => err.includes("host-a still serves main"));
+  expect(err).toContain("hotspare switchover --pool main names the reason");
+  // The host's own attempts keep the pool busy for moments.
+  await until(async () =>
+    (await nodes.command("switchover", "--pool", "main").catch(String)).includes("the backup runs"),
+  );
+
+  rmSync(veto);
+  expect(await ended).toEqual([0, null]);
 });

@@ -3,11 +3,15 @@ import { HotspareError } from "../../../shared/errors.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { decideNode, NODE, onNode } from "./node-operation.ts";
 import { neededReason } from "./remaining-capacity.ts";
+import type { NodeSnapshot } from "./target-node.ts";
 
 interface OfflineOptions {
   readonly last?: boolean;
   readonly wait: boolean;
 }
+
+/** A handover that takes longer waits for something that the operator should know. */
+const PATIENCE_MS = 5000;
 
 export const nodeOffline: CommandOperation<OfflineOptions> = {
   title: "Take a node offline",
@@ -61,13 +65,23 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
       throw new HotspareError("HS_DECISION_REFUSED", { reason: `${needed}. With --last it is taken offline anyway` });
     const outcome = await decideNode(order, { type: "offline", node: id, last: options.last ?? false });
     if (!options.wait) return outcome("in transition", `${id} is going offline`);
-    const { state } = await node.waitUntil(
-      (now) => now.state.state !== "in transition" && now.state.by !== null,
-      `${id} is going offline`,
-      context,
-    );
+    let tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
+    const isOffline = (now: NodeSnapshot): boolean => {
+      const pool = servedPool(now);
+      if (pool !== undefined && context.clock.monotonicMs() >= tellAtMs) {
+        tellAtMs = Number.POSITIVE_INFINITY;
+        context.warn(
+          `${id} still serves ${pool}, and keeps trying to hand it over. A hook may refuse, or no other host is ready: hotspare switchover --pool ${pool} names the reason`,
+        );
+      }
+      return now.state.state !== "in transition" && now.state.by !== null;
+    };
+    const { state } = await node.waitUntil(isOffline, `${id} is going offline`, context);
     const isSilent = state.kind === "host" && state.role === null;
     const rest = isSilent ? "; it does not answer, and will not take part when it starts" : "";
     return outcome(state.state, `${id} is offline${rest}`);
   },
 };
+
+const servedPool = ({ snapshot, state }: NodeSnapshot): string | undefined =>
+  snapshot.hosts.find(({ host }) => host.id === state.node)?.report?.pools.find(({ serving }) => serving)?.pool;
