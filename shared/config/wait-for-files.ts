@@ -21,7 +21,7 @@ export async function waitForFiles<T>(
       if (!isHotspareError(error) || !error.retry) throw error;
       const reason = error.message;
       if (reason !== told)
-        log.warn({ event: "waits-for-files", reason }, "the node waits for files that are not complete");
+        log.warn({ event: "waits-for-files", reason }, "the node waits for files that it cannot use yet");
       told = reason;
     }
     await sleep(clock, AGAIN_MS);

@@ -204,7 +204,8 @@ const MOUNTS: readonly {
 
 function space({ space: { freeBytes, freeInodes }, pools }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
   const inodes = Number.isFinite(freeInodes) ? `, ${freeInodes} inodes` : "";
-  const text = `${formatBytes(freeBytes)}${inodes} free`;
+  const where = config.vault.members.length > 0 ? " on a majority of the members" : "";
+  const text = `${formatBytes(freeBytes)}${inodes} free${where}`;
   // The state may have grown since its last checkpoint, and one that does not fit only takes the last room.
   const [largest] = pools.toSorted((a, b) => (b.checkpointBytes ?? 0) - (a.checkpointBytes ?? 0));
   const least =
