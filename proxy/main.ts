@@ -96,9 +96,11 @@ export async function runProxy(
   const decided = new DecisionApplier({ file: config.file, env: process.env, clock: systemClock, log });
   const members = watchMembers(config.vault.directory, { clock: systemClock, random: systemRandom });
   let { hosts } = config;
-  const trials =
-    networks.identity("control") &&
-    new HandshakeTrials({ hosts: () => hosts, sockets: sockets.control, clock: systemClock });
+  const trials = (["data", "control"] as const)
+    .filter((section) => networks.identity(section) !== null)
+    .map(
+      (section) => new HandshakeTrials({ section, hosts: () => hosts, sockets: sockets[section], clock: systemClock }),
+    );
   const proxy = await startProxy({
     members: members.states,
     onDecided: decided.onDecisions,
@@ -111,7 +113,7 @@ export async function runProxy(
     sockets,
     ...(predecessor && { predecessor }),
     keyIds: () => secret.keyIds(),
-    certificates: () => [...reportedConcerns(networks.identities), ...(trials?.concerns ?? [])],
+    certificates: () => [...reportedConcerns(networks.identities), ...trials.flatMap(({ concerns }) => concerns)],
     eventFile: join(usualFolder(config.file, "logs"), `${id}.events`),
     openFiles: openFilesLimit(),
     openSpoolFile: temporarySpoolFiles({
@@ -218,7 +220,7 @@ export async function runProxy(
   await Promise.all([told, reloader.stop(), decided.stop(), unwatchSecret(), unwatchTls()]);
   members.stop();
   drills.stop();
-  trials?.stop();
+  for (const trial of trials) trial.stop();
   await proxy.stop();
   log.info({ event: "stopped" }, "the proxy has stopped");
   process.exit(0);

@@ -20,11 +20,12 @@ export function serviceOf(
   // Where only short messages get through, a proxy hears the others, but not that another host has taken over.
   const isStranded = writer !== null && !writer.writes && state.seenMs - writer.wroteMs >= READY_MS;
   const isRefused = isShutOut(state.own, tls);
+  const trusted = [...routed].filter((host) => (state.hosts.get(host)?.rejectedMs ?? null) === null).length;
   return {
     accepts,
     offline: exclusionReason(state.decisions, self) !== null,
-    someRouted: routed.size > 0 && !isRefused,
-    allRouted: allPoolsRouted(state) && !isStranded && !isRefused,
+    someRouted: trusted > 0 && !isRefused,
+    allRouted: allPoolsRouted(state) && !isStranded && !isRefused && trusted === routed.size,
     writer,
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };

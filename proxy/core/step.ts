@@ -3,6 +3,7 @@
  * Pure: effects are data, and the shell (`proxy.ts`) performs them. Each event carries the time; `wakeMs` says when to
  * call again without news.
  */
+import { isDataRejected } from "../../shared/tls/reported-concerns.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { unreachable } from "../../shared/errors.ts";
 import { exclusionReason, NO_DECISIONS, type Decisions } from "../../shared/formats/revisions/decisions.ts";
@@ -118,6 +119,7 @@ export function stepProxy(earlier: ProxyState, event: ProxyEvent, nowMs: number,
   hosts = stepHosts(hosts, (host) => healthEvent(event, host), nowMs, rules, effects);
   gossip = stepPeers(gossip, gossipEvent(event), nowMs, rules, effects);
   const own = event.type === "own" ? event.own : before.own;
+  if (own !== before.own) hosts = stepHosts(hosts, handshakesOf(own), nowMs, rules, effects);
   const learned = mergeReports(before.pools, event, { nowMs, wallAheadMs: own.wallAheadMs }, rules, effects);
   const decisions = learnDecisions(before.decisions, event);
   if (decisions !== before.decisions) effects.push(...asEffects(decisionEvents(before.decisions, decisions)));
@@ -154,6 +156,13 @@ type EventFor = (host: NodeId, health: HostHealth) => HealthEvent | null;
 const awayFrom: EventFor = () => ({ type: "away" });
 const nothing: EventFor = () => null;
 
+const handshakesOf =
+  ({ certificates }: SelfReport): EventFor =>
+  (host, { rejectedMs }) => {
+    const isRejected = isDataRejected(certificates, host);
+    return isRejected === (rejectedMs !== null) ? null : { type: "handshakeTried", isRejected };
+  };
+
 const probeReported =
   ({ troubled, serving }: SecondHandReports): EventFor =>
   (host, { verdict }) =>
@@ -187,7 +196,8 @@ function probeEffect(health: HostHealth, effect: "probe" | "probeData", settings
   const probe = { host, ...(stretch > 1 && { stretch }) };
   if (effect === "probeData") return { type: "probeData", ...probe };
   const bootId = control.lastFailure === null ? (report?.body.bootId ?? null) : null;
-  return { type: "probe", ...probe, bootId, ...(isUnreached(health) && { isUnreached: true }) };
+  const getsNoRequests = isUnreached(health) || health.rejectedMs !== null;
+  return { type: "probe", ...probe, bootId, ...(getsNoRequests && { isUnreached: true }) };
 }
 
 function healthEvent(event: ProxyEvent, host: NodeId): HealthEvent | null {

@@ -44,7 +44,7 @@ export function noticesOf(
 /** What people have to do after a takeover, by its cause. */
 const AFTERWARDS: ReadonlyMap<string, string> = new Map([
   ["clock", ". Set the clock of that machine"],
-  ["certificate", ". Renew the certificate of that machine"],
+  ["certificate", ". Replace the certificate of that machine"],
   ["storage", ". Look at the vault on that machine"],
 ]);
 

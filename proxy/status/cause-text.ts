@@ -8,7 +8,7 @@ const WORDS: Readonly<Record<string, string>> = {
   hung: "hangs in its main thread",
   "data-unreachable": "gets no requests",
   clock: "has a wrong clock",
-  certificate: "has an expired certificate",
+  certificate: "has a certificate that has expired or is rejected",
   rejected: "rejects messages of proxies",
   invalid: "sends answers that cannot be read",
 };

@@ -1,5 +1,6 @@
 /** Builds the data of `/api/v1/status` and the page: the view of the cluster, with what only a proxy knows. */
-import { hasExpired, SHUT_OUT } from "../../shared/wire/eligibility.ts";
+import { isDataRejected } from "../../shared/tls/reported-concerns.ts";
+import { hasExpired, MISTRUST, SHUT_OUT } from "../../shared/wire/eligibility.ts";
 import type { PeerClocks } from "../../shared/clocks/peer-clocks.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
@@ -68,8 +69,7 @@ export function proxyStatus(source: StatusSource): ProxyStatus {
     pools: view.pools.map((pool) => ({
       ...pool,
       ...poolOutlook(pool, source),
-      ...(pool.state === "serving" &&
-        isShutOut(state.own, config.tls) && { state: "waiting", trouble: `the certificate of ${self} ${SHUT_OUT}` }),
+      ...(pool.state === "serving" && certificateTrouble(pool.primary, source)),
     })),
     hosts: view.hosts.map((host) => ({
       ...host,
@@ -84,6 +84,14 @@ export function proxyStatus(source: StatusSource): ProxyStatus {
     workers: source.workers,
     untold: [...source.untold],
   };
+}
+
+/** Returns what overrides the state of a served pool; `null`: its requests get new connections. */
+function certificateTrouble(primary: string | null, { self, state, config }: StatusSource) {
+  if (isShutOut(state.own, config.tls))
+    return { state: "waiting", trouble: `the certificate of ${self} ${SHUT_OUT}` } as const;
+  if (primary === null || !isDataRejected(state.own.certificates, primary)) return null;
+  return { state: "waiting", trouble: `${self} and ${primary} ${MISTRUST}` } as const;
 }
 
 /** Whether hosts refuse new connections of this proxy for requests, because its certificate has expired. */

@@ -24,11 +24,18 @@ export function reportedConcerns(
 /** Words by which findings know the concern of `rejectedHandshake`. */
 export const NO_NEW_CONNECTIONS = "get no new connection to";
 
+/** The sections by which a proxy connects to a host. */
+export type HostSection = "control" | "data";
+
+const beginningOf = (section: HostSection, host: string): string =>
+  `tls.${section}.ca: ${section === "data" ? "requests" : "orders"} ${NO_NEW_CONNECTIONS} ${host},`;
+
 /** For a host that a proxy may still reach by connections that are open. */
-export const rejectedHandshake = (host: string, reason: string): CertificateConcern => ({
-  reason: `tls.control.ca: orders ${NO_NEW_CONNECTIONS} ${host}, because a certificate is rejected: ${reason}`.slice(
-    0,
-    MAX_LETTERS,
-  ),
+export const rejectedHandshake = (section: HostSection, host: string, reason: string): CertificateConcern => ({
+  reason: `${beginningOf(section, host)} because a certificate is rejected: ${reason}`.slice(0, MAX_LETTERS),
   isRejected: true,
 });
+
+/** Returns whether the proxy with these concerns gets no new connection for requests to the host. */
+export const isDataRejected = (concerns: readonly CertificateConcern[], host: string): boolean =>
+  concerns.some(({ reason }) => reason.startsWith(beginningOf("data", host)));

@@ -128,3 +128,52 @@ test("a key that does not fit the certificate of the page makes no pool unserved
   expect(doctor).not.toContain("is not served");
   expect(await nodes.output("status")).toMatch(/proxy-1 +unknown/);
 });
+
+test.each([
+  ["CA", "is not signed by tls.data.ca"],
+  ["name", "issue a certificate for that host that names this address"],
+])("a machine that starts with the wrong %s for requests gets no pool and no clients", async (wrong, advice) => {
+  const [right, other] = [new Authority("right CA"), new Authority("other CA")];
+  onTestFinished(() => void [right.remove(), other.remove()]);
+  const extra = `tls: { data: { cert: node.crt, key: node.key, ca: "${right.ca}" } }`;
+  const nodes = await Nodes.make({ hosts: 3, proxies: 3, copies: true, extra });
+  onTestFinished(() => nodes.end());
+  const install = (id: string, { cert, key }: { readonly cert: string; readonly key: string }): void => {
+    copyFileSync(cert, join(nodes.folder, id, "node.crt"));
+    copyFileSync(key, join(nodes.folder, id, "node.key"));
+  };
+  for (const id of [...nodes.ids, "."]) install(id, right.issue("node"));
+  // The first host is the first choice for a new pool, too.
+  install("host-a", wrong === "CA" ? other.issue("node") : right.issue("node", { names: "IP:192.0.2.9" }));
+  install("proxy-3", other.issue("node"));
+  nodes.startAll();
+  const put = async (space: string): Promise<number> => {
+    const headers = { "content-type": "application/json" };
+    return (await fetch(`${nodes.url()}/spaces/${space}`, { method: "PUT", headers, body: "{}" })).status;
+  };
+  const pool = async (proxy = "proxy-1") => (await nodes.status(proxy).catch(() => null))?.pools[0];
+  await until(async () => ["host-b", "host-c"].includes((await pool())?.primary ?? ""));
+  expect(await put("first")).toBe(201);
+
+  const ready = async (id: string): Promise<number> =>
+    (await fetch(`http://127.0.0.1:${nodes.proxies.get(id)?.control}/ready`)).status;
+  await until(async () => JSON.stringify((await pool("proxy-3")) ?? {}).includes("one rejects the certificate"));
+  expect([await ready("proxy-1"), await ready("proxy-3")]).toEqual([200, 503]);
+  await until(async () => (await nodes.output("status")).includes("requests get no new connection to host-a"));
+  const trySwitchover = (): Promise<string> => nodes.command("switchover", "--to", "host-a", "--dry-run").catch(String);
+  await until(async () => (await trySwitchover()).includes("cannot connect to its address for requests"));
+
+  await until(async () => (await pool())?.standbys.length === 2);
+  const primary = await nodes.served();
+  await nodes.signal(primary, "SIGKILL");
+  expect(await put("second")).toBe(201);
+  expect((await pool())?.primary).toBe(primary === "host-b" ? "host-c" : "host-b");
+
+  install("proxy-3", right.issue("node"));
+  await until(async () => (await ready("proxy-3")) === 200);
+  await until(async () => (await nodes.output("doctor")).includes(advice));
+  install("host-a", right.issue("node"));
+  await until(async () => !(await trySwitchover()).includes("cannot connect"));
+  await nodes.command("switchover", "--to", "host-a");
+  expect(await put("third")).toBe(201);
+});

@@ -73,6 +73,7 @@ function isEligible(
   const { report, verdict, host } = health;
   if (report === null || (verdict.type !== "up" && verdict.type !== "suspect")) return false;
   if (verdict.type === "suspect" && verdict.reason !== "timeout") return false;
+  if (health.rejectedMs !== null) return false;
   const isAllowed = candidates.includes(host) && !offline.includes(host);
   return isAllowed && ineligibilityOf(report.body, { pool, vaultId, hangMs }) === null;
 }

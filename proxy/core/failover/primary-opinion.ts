@@ -112,8 +112,9 @@ function judgeServing(owner: HostHealth, hosts: Hosts, nowMs: number, settings: 
   if (stalledMs >= settings.storageMs && !hangs && others.some(isBetter))
     return { type: "sick", cause: "storage", troubleMs: nowMs - (stalledMs - settings.storageMs) };
   // Heartbeats use open connections, and go on while more and more requests find none.
-  if (owner.expiredMs !== null && others.some(({ expiredMs }) => expiredMs === null))
-    return { type: "sick", cause: "certificate", troubleMs: owner.expiredMs };
+  const certificateMs = owner.expiredMs ?? owner.rejectedMs;
+  if (certificateMs !== null && others.some(({ expiredMs, rejectedMs }) => (expiredMs ?? rejectedMs) === null))
+    return { type: "sick", cause: "certificate", troubleMs: certificateMs };
   const hasBetterClock = others.some((health) => !isHostQuarantined(health));
   return isHostQuarantined(owner) && hasBetterClock
     ? { type: "sick", cause: "clock", troubleMs: owner.distrustedMs ?? nowMs }

@@ -62,6 +62,8 @@ export interface HostHealth {
   readonly distrustedMs: number | null;
   /** Since when it says that the certificate of its data address has expired; `null`: it does not. */
   readonly expiredMs: number | null;
+  /** Since when a TLS handshake of this proxy with its data address fails; `null`: it does not. */
+  readonly rejectedMs: number | null;
 }
 
 export type HealthEvent =
@@ -71,6 +73,7 @@ export type HealthEvent =
   | { readonly type: "dataAnswered"; readonly sentMs: number }
   | { readonly type: "dataFailed"; readonly kind: FailureKind; readonly sentMs: number }
   | { readonly type: "trafficFailed" }
+  | { readonly type: "handshakeTried"; readonly isRejected: boolean }
   | { readonly type: "paced"; readonly pace: HostHealth["pace"] }
   /** This process did not run. Failures so far, and of probes already sent, do not count. */
   | { readonly type: "away" };
@@ -114,6 +117,7 @@ export const newHostHealth = (host: NodeId, nowMs: number): HostHealth => ({
   writesSinceMs: null,
   distrustedMs: null,
   expiredMs: null,
+  rejectedMs: null,
 });
 
 export function stepHealth(
@@ -162,6 +166,8 @@ function take(health: HostHealth, event: HealthEvent, nowMs: number, settings: F
       );
     case "trafficFailed":
       return probeAt(health, Math.max(nowMs, health.probedMs + PROBE_GAP_MS));
+    case "handshakeTried":
+      return { ...health, rejectedMs: event.isRejected ? (health.rejectedMs ?? nowMs) : null };
     case "paced":
       return { ...health, pace: event.pace };
     case "away":

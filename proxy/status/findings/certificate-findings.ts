@@ -14,8 +14,11 @@ const REPLACE = step(
 
 const ADD_CA = "add the new CA to the ca files of all other machines, unless they have it. This warning ends by itself";
 
-const SHARE_CAS =
-  "put the CAs of the certificates of all machines into tls.control.ca on each machine, and check that each certificate names the address of its machine: nodes apply the files within seconds";
+const shareCas = (key: string): string =>
+  `put the CAs of the certificates of all machines into ${key} on each machine, and check that each certificate names the address of its machine: nodes apply the files within seconds`;
+
+const NAME =
+  "issue a certificate for that host that names this address, as docs/tls.md says: nodes apply the files within seconds";
 
 const RENEW =
   "renew the certificate that has expired, on one of these two machines. If you just have, wait: proxies try again within 15 s";
@@ -27,7 +30,8 @@ function caCure(concern: Concern): string | null {
   const { id, reason, isQuarantined } = concern;
   if (reason.includes("is not valid before") || (isQuarantined && reason.includes("expired on")))
     return `${setClockOf(`the machine of ${id}`)}. If it is right, replace the certificate`;
-  if (isOfTrial(concern)) return /has.expired/i.test(reason) ? RENEW : SHARE_CAS;
+  if (isOfTrial(concern) && reason.includes("altnames")) return NAME;
+  if (isOfTrial(concern)) return /has.expired/i.test(reason) ? RENEW : shareCas(keysIn(reason));
   return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : authorityCure(concern.reason);
 }
 

@@ -3,7 +3,8 @@ import { trouble, warning } from "./finding-line.ts";
 import { bad, namesOf, step, warn, type Finding } from "./finding.ts";
 import type { JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
-import { hasExpired, SHUT_OUT } from "../../../shared/wire/eligibility.ts";
+import { isDataRejected } from "../../../shared/tls/reported-concerns.ts";
+import { hasExpired, MISTRUST, SHUT_OUT } from "../../../shared/wire/eligibility.ts";
 
 export function partlyReached({ hosts, proxies, pools: own }: JudgedView): readonly Finding[] {
   // Proxies learn of a death one after the other.
@@ -30,7 +31,8 @@ export function partlyReached({ hosts, proxies, pools: own }: JudgedView): reado
 
 /** Returns whether another proxy has a route to the pool's newest primary. No takeover would help then. */
 export const isServedElsewhere = ({ id, epoch, trouble: why }: PoolStatus, { proxies, hosts }: JudgedView): boolean => {
-  const isCutOff = ({ health }: HostStatus): boolean => health === "down" || why?.includes(SHUT_OUT) === true;
+  const isOfCertificate = [SHUT_OUT, MISTRUST].some((words) => why?.includes(words));
+  const isCutOff = ({ health }: HostStatus): boolean => health === "down" || isOfCertificate;
   return proxies.some(
     ({ pools, sees, certificates = [] }) =>
       !hasExpired({ certificates }) &&
@@ -38,6 +40,7 @@ export const isServedElsewhere = ({ id, epoch, trouble: why }: PoolStatus, { pro
         (seen) =>
           seen.id === id &&
           seen.epoch >= epoch &&
+          !isDataRejected(certificates, seen.primary ?? "") &&
           hosts.some((host) => host.id === seen.primary && isCutOff(host) && sees?.[host.id] === "up"),
       ),
   );
