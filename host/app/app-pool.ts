@@ -3,7 +3,6 @@
  * the request's key, the read its consistency, and the answer the outcome of both.
  */
 import type { IncomingMessage } from "node:http";
-import { Readable } from "node:stream";
 import type { FastifyBaseLogger, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { withTimeout } from "../../shared/deadline.ts";
@@ -14,12 +13,11 @@ import { PoolCalls } from "./calls/pool-calls.ts";
 import type { Files } from "./files.ts";
 import type { Consistency, PoolAccess, PoolEvent, Written } from "../commit/pool-access.ts";
 import type { IdempotencyKey, WriteOrigin } from "../store/store.ts";
-import type { Uploads } from "./uploads.ts";
 import type { Pool, ReadRun, Seen, WriteResult, WriteRun } from "./pool.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
-import { checkedPlace, checkRead } from "./calls/file-arguments.ts";
+import { watchedFiles } from "./calls/watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
 import type { SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
@@ -237,83 +235,6 @@ export class AppPool implements Pool {
   }
 }
 
-/**
- * A transfer that fails without an `await`, such as that of a client who left, ends no host. No answer waits for it: it may
- * itself wait for the client. No function takes a promise for a value.
- */
-function watchedFiles(files: Files, calls: PoolCalls): Files {
-  const checked =
-    <Values extends readonly unknown[], Result>(name: string, run: (...values: Values) => Result) =>
-    (...values: Values): Result => {
-      refusePromises(`pool.files.${name}`, values);
-      return run(...values);
-    };
-  const { uploads } = files;
-  const append = checked("uploads.append", async (...[id, source, ...rest]: Parameters<Uploads["append"]>) =>
-    uploads.append(id, streamOf(source), ...rest),
-  );
-  const store = checked("store", async (...[source, options]: Parameters<Files["store"]>) =>
-    files.store(streamOf(source), options),
-  );
-  return {
-    uploads: {
-      begin: checked("uploads.begin", (...call: Parameters<Uploads["begin"]>) => uploads.begin(...call)),
-      find: checked("uploads.find", (...call: Parameters<Uploads["find"]>) => uploads.find(...call)),
-      abandon: checked("uploads.abandon", (...call: Parameters<Uploads["abandon"]>) => uploads.abandon(...call)),
-      append: (...call) => calls.track("pool.files.uploads.append", async () => await append(...call)),
-    },
-    store: (...call) => calls.track("pool.files.store", async () => await store(...call)),
-    put: checked("put", (...[db, commit, place, content]: Parameters<Files["put"]>) => {
-      if (content === undefined)
-        throw misuse("pool.files.put takes four arguments: db, commit, the place and the content");
-      const { sha256 }: { readonly sha256?: unknown } = Object(content) as object;
-      if (typeof sha256 !== "string") throw misuse("pool.files.put needs what pool.files.store has returned");
-      return files.put(db, commit, place, content);
-    }),
-    delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) =>
-      files.delete(db, commit, checkedPlace("delete(db, commit, place)", place)),
-    ),
-    clear: checked("clear", (...call: Parameters<Files["clear"]>) => files.clear(...call)),
-    find: checked("find", (...[db, place]: Parameters<Files["find"]>) =>
-      files.find(db, checkedPlace("find(db, place)", place)),
-    ),
-    list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
-    // Fastify sends a stream, and would make `{}` of a generator.
-    read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
-      checkRead(file, range);
-      return Readable.from(files.read(file, range), { objectMode: false });
-    }),
-  };
-}
-
-/** Bytes, a text and a stream that was read before would all be stored as an empty file. */
-function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
-  const given: unknown = source;
-  if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
-  if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
-    throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
-  if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead)
-    return "truncated" in given ? whole(source, given) : source;
-  throw misuse(
-    "this stream was read before, as by the parser of its content type. Register a parser that leaves the body alone, or pass the bytes",
-  );
-}
-
-/** A parser of forms ends a file at its limit like a complete one, and only marks the stream. */
-async function* whole(
-  source: AsyncIterable<Uint8Array>,
-  mark: { readonly truncated: unknown },
-): AsyncIterable<Uint8Array> {
-  let accepted = 0;
-  for await (const piece of source) {
-    accepted += piece.byteLength;
-    yield piece;
-  }
-  if (mark.truncated !== true) return;
-  const message = `The file is too large. The limit is ${accepted} bytes: the parser of the form sets it, as \`limits.fileSize\``;
-  throw new HotspareError("HS_FILE_TOO_LARGE", { accepted }, { message });
-}
-
 /** A write that another one's function begins is a commit of its own. It must not outlive the failure of that function. */
 async function afterOuter(outer: DbUse): Promise<void> {
   await Promise.resolve();
@@ -362,33 +283,3 @@ interface ApplicationWatch {
   readonly databases: CheckedDbs;
   readonly slips: SlipLog;
 }
-
-/**
- * Refuses promises where a function of the pool takes values. JavaScript would find no properties in them, and blame
- * the client for a wrong value, or read an empty file. @throws {TypeError} which names the missing `await`
- */
-function refusePromises(call: string, values: readonly unknown[]): void {
-  for (const value of values) {
-    if (isPromise(value)) throw missingAwait(call, "a promise");
-    const name = promiseIn(value);
-    if (name !== null) throw missingAwait(call, `a promise as \`${name}\``);
-  }
-}
-
-/** Returns the name of a property of a plain object that is a promise; `null`: none. */
-function promiseIn(value: unknown): string | null {
-  if (typeof value !== "object" || value === null || !isPlain(value)) return null;
-  for (const name of Object.keys(value)) if (isPromise((value as Record<string, unknown>)[name])) return name;
-  return null;
-}
-
-const isPromise = (value: unknown): boolean =>
-  typeof value === "object" && value !== null && typeof (value as { readonly then?: unknown }).then === "function";
-
-function isPlain(value: object): boolean {
-  const prototype = Object.getPrototypeOf(value) as object | null;
-  return prototype === null || prototype === Object.prototype;
-}
-
-const missingAwait = (call: string, found: string): TypeError =>
-  Object.assign(new TypeError(`${call} got ${found}. Is an \`await\` missing?`), { code: "ERR_INVALID_ARG_TYPE" });

@@ -1,0 +1,134 @@
+/** Checks what an application passes to `pool.files`. Node.js runs it without a check of its types. */
+import { Readable } from "node:stream";
+import { HotspareError } from "../../../shared/errors.ts";
+import type { Files } from "../files.ts";
+import type { Uploads } from "../uploads.ts";
+import type { PoolCalls } from "./pool-calls.ts";
+
+/**
+ * A transfer that fails without an `await`, such as that of a client who left, ends no host. No answer waits for it: it may
+ * itself wait for the client. No function takes a promise for a value.
+ */
+export function watchedFiles(files: Files, calls: PoolCalls): Files {
+  const checked =
+    <Values extends readonly unknown[], Result>(name: string, run: (...values: Values) => Result) =>
+    (...values: Values): Result => {
+      refusePromises(`pool.files.${name}`, values);
+      return run(...values);
+    };
+  const { uploads } = files;
+  const append = checked("uploads.append", async (...[id, source, ...rest]: Parameters<Uploads["append"]>) =>
+    uploads.append(id, streamOf(source), ...rest),
+  );
+  const store = checked("store", async (...[source, options]: Parameters<Files["store"]>) =>
+    files.store(streamOf(source), options),
+  );
+  return {
+    uploads: {
+      begin: checked("uploads.begin", (...call: Parameters<Uploads["begin"]>) => uploads.begin(...call)),
+      find: checked("uploads.find", (...call: Parameters<Uploads["find"]>) => uploads.find(...call)),
+      abandon: checked("uploads.abandon", (...call: Parameters<Uploads["abandon"]>) => uploads.abandon(...call)),
+      append: (...call) => calls.track("pool.files.uploads.append", async () => await append(...call)),
+    },
+    store: (...call) => calls.track("pool.files.store", async () => await store(...call)),
+    put: checked("put", (...[db, commit, place, content]: Parameters<Files["put"]>) => {
+      if (content === undefined)
+        throw misuse("pool.files.put takes four arguments: db, commit, the place and the content");
+      const { sha256 }: { readonly sha256?: unknown } = Object(content) as object;
+      if (typeof sha256 !== "string") throw misuse("pool.files.put needs what pool.files.store has returned");
+      return files.put(db, commit, place, content);
+    }),
+    delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) =>
+      files.delete(db, commit, checkedPlace("delete(db, commit, place)", place)),
+    ),
+    clear: checked("clear", (...call: Parameters<Files["clear"]>) => files.clear(...call)),
+    find: checked("find", (...[db, place]: Parameters<Files["find"]>) =>
+      files.find(db, checkedPlace("find(db, place)", place)),
+    ),
+    list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
+    // Fastify sends a stream, and would make `{}` of a generator.
+    read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
+      checkRead(file, range);
+      return Readable.from(files.read(file, range), { objectMode: false });
+    }),
+  };
+}
+
+/** Bytes, a text and a stream that was read before would all be stored as an empty file. */
+function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const given: unknown = source;
+  if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
+  if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
+    throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
+  if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead)
+    return "truncated" in given ? whole(source, given) : source;
+  throw misuse(
+    "this stream was read before, as by the parser of its content type. Register a parser that leaves the body alone, or pass the bytes",
+  );
+}
+
+/** A parser of forms ends a file at its limit like a complete one, and only marks the stream. */
+async function* whole(
+  source: AsyncIterable<Uint8Array>,
+  mark: { readonly truncated: unknown },
+): AsyncIterable<Uint8Array> {
+  let accepted = 0;
+  for await (const piece of source) {
+    accepted += piece.byteLength;
+    yield piece;
+  }
+  if (mark.truncated !== true) return;
+  const message = `The file is too large. The limit is ${accepted} bytes: the parser of the form sets it, as \`limits.fileSize\``;
+  throw new HotspareError("HS_FILE_TOO_LARGE", { accepted }, { message });
+}
+
+/** SQLite's error would speak of a statement that the application never wrote. */
+function checkedPlace<Place>(call: string, place: Place): Place {
+  const { folder, path } = Object(place) as { readonly folder?: unknown; readonly path?: unknown };
+  if (folder === undefined || path === undefined) throw misuse(`pool.files.${call} needs a place as { folder, path }`);
+  return place;
+}
+
+/** Wrong arguments would give an empty file. */
+function checkRead(file: unknown, range: unknown): void {
+  const { sha256, bytes } = Object(file) as { readonly sha256?: unknown; readonly bytes?: unknown };
+  if (typeof sha256 !== "string" || typeof bytes !== "number")
+    throw misuse("pool.files.read needs what pool.files.find has returned, which is null for a missing file");
+  const { start, end } = Object(range) as { readonly start?: unknown; readonly end?: unknown };
+  if (range !== undefined && !(Number(start) >= 0 && Number(end) >= 0))
+    throw misuse(
+      "pool.files.read needs a range as { start, end }, with the end exclusive; for the rest pass file.bytes",
+    );
+}
+
+const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MISUSE", { reason });
+
+/**
+ * Refuses promises where a function of the pool takes values. JavaScript would find no properties in them, and blame
+ * the client for a wrong value, or read an empty file. @throws {TypeError} which names the missing `await`
+ */
+function refusePromises(call: string, values: readonly unknown[]): void {
+  for (const value of values) {
+    if (isPromise(value)) throw missingAwait(call, "a promise");
+    const name = promiseIn(value);
+    if (name !== null) throw missingAwait(call, `a promise as \`${name}\``);
+  }
+}
+
+/** Returns the name of a property of a plain object that is a promise; `null`: none. */
+function promiseIn(value: unknown): string | null {
+  if (typeof value !== "object" || value === null || !isPlain(value)) return null;
+  for (const name of Object.keys(value)) if (isPromise((value as Record<string, unknown>)[name])) return name;
+  return null;
+}
+
+const isPromise = (value: unknown): boolean =>
+  typeof value === "object" && value !== null && typeof (value as { readonly then?: unknown }).then === "function";
+
+function isPlain(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  return prototype === null || prototype === Object.prototype;
+}
+
+const missingAwait = (call: string, found: string): TypeError =>
+  Object.assign(new TypeError(`${call} got ${found}. Is an \`await\` missing?`), { code: "ERR_INVALID_ARG_TYPE" });
