@@ -95,7 +95,7 @@ function certificateTrouble(primary: string | null, { self, state, config }: Sta
 }
 
 /** Whether hosts refuse new connections of this proxy for requests, because its certificate has expired. */
-export const isShutOut = (own: ProxyState["own"], { data }: Pick<Config["tls"], "data">): boolean =>
+export const isShutOut = (own: Parameters<typeof hasExpired>[0], { data }: Pick<Config["tls"], "data">): boolean =>
   (data?.ca ?? null) !== null && hasExpired(own);
 
 /** Nobody can know which of the two is wrong. */

@@ -4,6 +4,10 @@ import { wantedHolders, type Member } from "../../../proxy/core/addresses/choose
 import { exclusionReason, type Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { ClusterAddress } from "../../../proxy/status/address-view.ts";
+import { isShutOut } from "../../../proxy/status/proxy-status.ts";
+import type { Config } from "../../../shared/config/settings/config.ts";
+import { isDataRejected } from "../../../shared/tls/reported-concerns.ts";
+import type { ClusterStatus } from "../cluster/cluster-status.ts";
 
 export interface AddressForecast {
   readonly ip: string;
@@ -18,18 +22,35 @@ export interface AddressForecast {
 export const withoutOffline = (proxies: readonly NodeId[], decisions: Decisions): readonly NodeId[] =>
   proxies.filter((id) => exclusionReason(decisions, id) === null);
 
-/** @param living the proxies that would be left. One that has said nothing of its machine may take an address over. */
+/** Returns the proxies whose requests reach no primary, because a certificate is rejected. */
+export const shutOutProxies = (
+  { proxies, pools }: Pick<ClusterStatus, "proxies" | "pools">,
+  tls: Pick<Config["tls"], "data">,
+): readonly string[] =>
+  proxies
+    .filter(
+      (proxy) =>
+        isShutOut(proxy, tls) ||
+        pools.some(({ primary }) => primary !== null && isDataRejected(proxy.certificates, primary)),
+    )
+    .map(({ id }) => id);
+
+/**
+ * @param living the proxies that would be left. One that has said nothing of its machine may take an address over.
+ * @param shutOut see `shutOutProxies`.
+ */
 export function addressForecast(
   addresses: readonly ClusterAddress[],
   living: readonly NodeId[],
+  shutOut: readonly string[] = [],
 ): readonly AddressForecast[] {
   const members = living.map((id): Member => ({
     id,
     routedForMs: Number.POSITIVE_INFINITY,
     claims: new Map(addresses.filter(({ holder }) => holder === id).map(({ ip }) => [ip, 1])),
     fitness: {
-      ready: true,
-      routed: true,
+      ready: !shutOut.includes(id),
+      routed: !shutOut.includes(id),
       leaving: false,
       shares: [],
       able: addresses.filter(({ problems }) => !problems.some(({ proxy }) => proxy === id)).map(({ ip }) => ip),

@@ -6,10 +6,16 @@ import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
-import type { ClusterAddress } from "../../../proxy/status/address-view.ts";
+import type { NodeId } from "../../../shared/ids.ts";
 import { clusterStatus } from "../cluster/cluster-status.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
-import { addressForecast, addressForecastText, withoutOffline, type AddressForecast } from "./address-forecast.ts";
+import {
+  addressForecast,
+  addressForecastText,
+  shutOutProxies,
+  withoutOffline,
+  type AddressForecast,
+} from "./address-forecast.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
   configuredCommand,
@@ -79,17 +85,22 @@ async function ask(
     const kept = withoutOffline(left, cluster.snapshot.decisions);
     return {
       ...forecastLoss(cluster, killed),
-      addresses: addressForecast(await presentAddresses(config, context), kept),
+      addresses: await forecastAddresses(config, kept, context),
     };
   });
 }
 
 /** Only proxies know them. */
-async function presentAddresses(config: Config, context: CommandContext): Promise<readonly ClusterAddress[]> {
+async function forecastAddresses(
+  config: Config,
+  living: readonly NodeId[],
+  context: CommandContext,
+): Promise<Forecasts["addresses"]> {
   if (floatingAddresses(config).length === 0) return [];
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context);
   const { clock } = context;
-  return (await clusterStatus(config, { sockets, clock })).addresses;
+  const status = await clusterStatus(config, { sockets, clock });
+  return addressForecast(status.addresses, living, shutOutProxies(status, config.tls));
 }
 
 /** @throws {HotspareError} HS_USAGE for a node that is not in the configuration. */

@@ -113,6 +113,11 @@ describe("a floating address", () => {
 });
 
 describe("the forecast for a floating address", () => {
+  it("passes over a proxy whose certificate is rejected", () => {
+    const [found] = addressForecast(joined(view("proxy-1"), view("proxy-2")), [TWO, parseNodeId("proxy-3")], [TWO]);
+    expect(found?.next).toBe("proxy-3");
+  });
+
   it("names the proxy that the others would choose", () => {
     const found = addressForecast(joined(view("proxy-1"), view("proxy-2")), [TWO]);
     expect(found).toEqual([{ ip: IP, holder: "proxy-1", next: "proxy-2", isSure: true }]);
