@@ -3,6 +3,7 @@
  * configuration they run only on the primary, or on every host of the pool. They stop before this host hands the pool
  * over, and are killed if it is deposed, because the next primary starts its own.
  */
+import { existsSync } from "node:fs";
 import type { Clock } from "../../../shared/clock.ts";
 import type { WorkersConfig } from "../../../shared/config/settings/config.ts";
 import type { Log } from "../../../shared/log.ts";
@@ -50,6 +51,7 @@ export class AppWorkers {
   #unlisten: readonly (() => void)[] = [];
   /** LSN of the last write of a worker. */
   #writtenLsn = 0;
+  #hasModule = false;
 
   constructor(options: AppWorkersOptions) {
     this.#options = options;
@@ -60,11 +62,15 @@ export class AppWorkers {
     return this.#slots.filter(({ isRunning }) => isRunning).length;
   }
 
-  /** Names the module and its error if a worker ends again and again; `null`: none does. */
+  /** Names the module and its error if a worker ends again and again, or could not start; `null`: all is well. */
   get problem(): string | null {
     const problem = this.#slots.map((slot) => slot.problem).find((one) => one !== null);
-    if (problem === undefined) return null;
-    return `the worker ${this.#options.module} ends again and again: ${problem}`.slice(0, MAX_PROBLEM_LETTERS);
+    const { module } = this.#options;
+    // A standby starts no worker, so nobody would miss the file before a takeover.
+    this.#hasModule ||= existsSync(module);
+    if (problem === undefined && this.#hasModule) return null;
+    const text = problem === undefined ? "is missing on this machine" : `ends again and again: ${problem}`;
+    return `the worker ${module} ${text}`.slice(0, MAX_PROBLEM_LETTERS);
   }
 
   /** The workers whose process runs. */

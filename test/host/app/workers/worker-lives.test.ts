@@ -56,7 +56,7 @@ function workers(more: Partial<AppWorkersOptions> = {}): AppWorkers {
     hostLife: "1",
     access,
     pool: new AppPool(access, silent, null),
-    module: "/worker.ts",
+    module: import.meta.filename,
     count: 1,
     on: "primary",
     silenceMs: null,
@@ -157,6 +157,11 @@ describe("a worker that ends by itself", () => {
     expect([started.length, restarts]).toEqual([5, 4]);
   });
 
+  it("whose file is missing is reported before it would start, as on a standby", () => {
+    const module = `${import.meta.filename}.missing`;
+    expect(workers({ module }).problem).toBe(`the worker ${module} is missing on this machine`);
+  });
+
   it("is reported as a problem with its error after two short lives, until it has lived long", async () => {
     const all = workers();
     all.start();
@@ -167,7 +172,7 @@ describe("a worker that ends by itself", () => {
       problems.push(all.problem);
       await clock.pass(restartMs);
     }
-    const text = "/worker.ts ends again and again: it ended: Error [HS_JOB_INVALID]: mail has no function run";
+    const text = `${import.meta.filename} ends again and again: it ended: Error [HS_JOB_INVALID]: mail has no function run`;
     expect([...problems, all.problem]).toEqual([null, `the worker ${text}`, `the worker ${text}`]);
     await clock.pass(10_000);
     expect(all.problem).toBeNull();
