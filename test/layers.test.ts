@@ -61,6 +61,7 @@ const LAYERS: readonly string[] = [
   "host/app/files",
   "host/app",
   "host/app/body",
+  "host/app/modules",
   "host/app/calls",
   "host/voting",
   "host/replica",

@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import { appPath } from "../../shared/config/app-path.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
-import { commonJsExports } from "../app/common-js-exports.ts";
+import { commonJsExports } from "../app/modules/common-js-exports.ts";
 import { checkApp, loadApp } from "../runtime/load-app.ts";
 import { requireSqlite } from "../../shared/runtime/system-sqlite.ts";
 import { serveHost, type HostServeOptions } from "./serve-host.ts";

@@ -17,7 +17,7 @@ import type { Pool, ReadRun, Seen, WriteResult, WriteRun } from "./pool.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
-import { watchedFiles } from "./calls/watched-files.ts";
+import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
 import type { SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
@@ -131,6 +131,9 @@ export class AppPool implements Pool {
       throw misuse("it takes one function. Put all statements into it, so that they commit together");
     // With the two swapped, the name would be a key, and each later request would get the result of the first.
     if (typeof nameOrRun === "object" && nameOrRun !== null) throw misuse(REQUEST_FIRST);
+    // Without its name, each write of a loop would count as a repetition of the first.
+    if (typeof nameOrRun === "number" || typeof nameOrRun === "bigint")
+      throw misuse("a name is a text: pass String(id)");
     const run = this.#checked(given, { isWrite: true, request: this.#lineOf(from) });
     this.#checkOpen();
     const origin = NO_REQUEST;

@@ -12,7 +12,7 @@ import { nearestPlace, withLongStacks } from "../../shared/runtime/application-p
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
-import { importModule } from "../app/import-module.ts";
+import { importModule } from "../app/modules/import-module.ts";
 import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 
 const LOAD_MS = 30_000;

@@ -2,7 +2,7 @@
  * What one attempt of a job calls: the attempt does not end before them, and fails if one fails that the job did not
  * await. Errors come from the host without a stack, so each call also remembers where it stands.
  */
-import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import type { WorkerPool } from "../app-worker.ts";
 import { PoolCalls, type Slip } from "../calls/pool-calls.ts";
 
@@ -59,7 +59,9 @@ export class JobCalls {
 
   /** File and line of the job's code that has failed; `null`: unknown. */
   placeOf(error: unknown): string | null {
-    return placeOfCall(this.#traces.get(error) ?? null, error);
+    const place = placeOfCall(this.#traces.get(error) ?? null, error);
+    // `fetch` has the caller only in the stack of the cause.
+    return place ?? (error instanceof Error ? nearestPlace(error.cause) : null);
   }
 
   async #traced<Value>(trace: CallTrace, promise: Promise<Value>): Promise<Value> {

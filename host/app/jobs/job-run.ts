@@ -170,6 +170,7 @@ export class JobRun {
   }
 
   async #step<Result>(title: string, work: () => Result | Promise<Result>): Promise<Result> {
+    if (typeof work !== "function") throw this.#wrong('step takes a name and a function: step("mail", () => …)');
     if (this.#over !== null) throw this.#wrong(`step ${title} was called, but ${this.#over}`);
     if (this.#steps.has(title))
       throw this.#wrong(`two steps have the name ${title}, and the second would get the result of the first`);

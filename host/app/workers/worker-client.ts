@@ -109,6 +109,8 @@ export class WorkerClient implements WorkerPool {
       if (typeof query === "string") continue;
       if (typeof query === "function")
         throw misuse("workers and jobs pass statements, and no function: pool.write(null, [sql, value, …])");
+      if (Array.isArray(query) && Array.isArray(query[0]))
+        throw misuse(`statement ${at + 1} is a list of statements. Pass each as an argument: ...statements`);
       if (!Array.isArray(query) || typeof query[0] !== "string")
         throw misuse(`statement ${at + 1} is neither a text nor a list that begins with one. ${WITH_VALUES}`);
       const [sql, ...parameters] = query;

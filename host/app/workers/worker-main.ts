@@ -11,7 +11,7 @@ import { SMALL_THREAD_HEAP } from "../../../shared/runtime/thread-heap.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { threadUrl } from "../../../shared/runtime/thread-url.ts";
 import type { AppWorker } from "../app-worker.ts";
-import { importModule } from "../import-module.ts";
+import { importModule } from "../modules/import-module.ts";
 import { onDroppedJob } from "../calls/dropped-jobs.ts";
 import { LEFT, LOOK_MS, UNANSWERED } from "./busy-limit.ts";
 import { currentJob, onlyJob } from "./current-job.ts";

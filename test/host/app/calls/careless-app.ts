@@ -72,6 +72,14 @@ export default (async (app, { pool }) => {
   app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 }, { start: 1 } as never));
   app.get("/rowid", (request) => pool.read(request, (db) => db.prepare("select last_insert_rowid()").all()));
   app.get("/no-folder", (request) => pool.read(request, (db) => pool.files.find(db, { path: "x" } as never)));
+  app.get("/number", (request) => pool.read(request, (db) => pool.files.find(db, { folder: "f", path: 1 as never })));
+  app.post("/number-name", (request) => pool.write(request, 7 as never, (db) => db.prepare(INSERT).run("seven")));
+  app.post("/listed", async (request) => {
+    const content = await pool.files.store(Buffer.from("x") as never);
+    const place = { folder: "listed", path: "a", type: "text/plain" };
+    await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
+    return await pool.read(request, (db) => pool.files.list(db, "listed", { after: null } as never));
+  });
   app.post("/conflict", async (request, reply) => {
     await pool.write(request, (db) => {
       db.prepare(INSERT).run("conflict");

@@ -242,6 +242,8 @@ it.each([
   ["POST", "/promise-inside", "pool.write", "`token` is a promise. Is an `await` missing?"],
   ["POST", "/put", "pool.files.put", "pool.files.put got a promise. Is an `await` missing?"],
   ["GET", "/no-folder", "pool.files.find", "needs a place as { folder, path }"],
+  ["GET", "/number", "pool.files.find", "needs a text as path, and got number"],
+  ["POST", "/number-name", "pool.write", "a name is a text: pass String(id)"],
   ["GET", "/half-range", "pool.files.read", "needs a range as { start, end }"],
   ["GET", "/file", "pool.files.read", "pool.files.read got a promise. Is an `await` missing?"],
 ])("the log names the line of a mistake in %s %s, and what to do", async (method, path, call, advice) => {
@@ -265,6 +267,10 @@ it("a request that offers h2c is no WebSocket, and writes after its handler has 
       .end();
   });
   expect((await answer.toArray()).join("")).toBe("written");
+});
+
+it("a handler returns a list of files as it is, also the first page", async () => {
+  expect(await (await fetch(`${address}/listed`, { method: "POST" })).json()).toMatchObject([{ path: "a" }]);
 });
 
 it("the query of a request serves as named values", async () => {

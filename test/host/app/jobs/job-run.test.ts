@@ -53,3 +53,18 @@ test("a job that calls complete inside a step is done, and does not fail", async
   });
   expect([end, kept.all("select state from jobs")]).toEqual(["done", [{ state: "done" }]]);
 });
+
+test("a step without its name says so, and blames no SQL", async () => {
+  const { run } = attempt(() => undefined);
+  const performed = run.perform({ run: ({ step }) => (step as (work: unknown) => Promise<unknown>)(() => "x") });
+  await expect(performed).rejects.toThrow("step takes a name and a function");
+});
+
+test("an error whose stack names nobody is placed by its cause, as that of fetch", () => {
+  const { run } = attempt(() => undefined);
+  const cause = Object.assign(new TypeError("Invalid URL"), { stack: "TypeError\n    at run (/srv/jobs.ts:35:43)" });
+  const error = Object.assign(new TypeError("fetch failed", { cause }), {
+    stack: "TypeError\n    at node:internal/x:1:1",
+  });
+  expect(run.calls.placeOf(error)).toBe("/srv/jobs.ts:35:43");
+});

@@ -7,9 +7,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { reasonOf } from "../../shared/errors.ts";
-import { withPath } from "../../shared/runtime/application-place.ts";
-import { noteApplicationFile } from "../store/schema/entry-place.ts";
+import { reasonOf } from "../../../shared/errors.ts";
+import { withPath } from "../../../shared/runtime/application-place.ts";
+import { noteApplicationFile } from "../../store/schema/entry-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
 
 /** A line that only an ES module has. Types are erased from TypeScript, so a CommonJS file may import them. */

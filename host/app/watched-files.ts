@@ -1,9 +1,9 @@
 /** Checks what an application passes to `pool.files`. Node.js runs it without a check of its types. */
 import { Readable } from "node:stream";
-import { HotspareError } from "../../../shared/errors.ts";
-import type { Files } from "../files.ts";
-import type { Uploads } from "../uploads.ts";
-import type { PoolCalls } from "./pool-calls.ts";
+import { HotspareError } from "../../shared/errors.ts";
+import type { Files } from "./files.ts";
+import type { Uploads } from "./uploads.ts";
+import type { PoolCalls } from "./calls/pool-calls.ts";
 
 /**
  * A transfer that fails without an `await`, such as that of a client who left, ends no host. No answer waits for it: it may
@@ -41,11 +41,16 @@ export function watchedFiles(files: Files, calls: PoolCalls): Files {
     delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) =>
       files.delete(db, commit, checkedPlace("delete(db, commit, place)", place)),
     ),
-    clear: checked("clear", (...call: Parameters<Files["clear"]>) => files.clear(...call)),
+    clear: checked("clear", (...[db, commit, folder, most]: Parameters<Files["clear"]>) =>
+      files.clear(db, commit, checkedText("clear(db, commit, folder, most)", "folder", folder), most),
+    ),
     find: checked("find", (...[db, place]: Parameters<Files["find"]>) =>
       files.find(db, checkedPlace("find(db, place)", place)),
     ),
-    list: checked("list", (...call: Parameters<Files["list"]>) => files.list(...call)),
+    // JSON would make `{}` of a generator.
+    list: checked("list", (...[db, folder, page]: Parameters<Files["list"]>) => [
+      ...files.list(db, checkedText(LIST, "folder", folder), wholePage(page)),
+    ]),
     // Fastify sends a stream, and would make `{}` of a generator.
     read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
       checkRead(file, range);
@@ -86,8 +91,29 @@ async function* whole(
 function checkedPlace<Place>(call: string, place: Place): Place {
   const { folder, path } = Object(place) as { readonly folder?: unknown; readonly path?: unknown };
   if (folder === undefined || path === undefined) throw misuse(`pool.files.${call} needs a place as { folder, path }`);
+  checkedText(call, "folder", folder);
+  checkedText(call, "path", path);
   return place;
 }
+
+/** Anything else would match no entry, and nobody would notice. */
+function checkedText(call: string, name: string, value: unknown): string {
+  if (typeof value === "string") return value;
+  throw misuse(`pool.files.${call} needs a text as ${name}, and got ${value === null ? "null" : typeof value}`);
+}
+
+type Page = Parameters<Files["list"]>[2];
+
+const LIST = "list(db, folder, { from, after, limit })";
+/** For SQLite. */
+const NO_LIMIT = -1;
+
+/** People pass `null` for the first page. */
+const wholePage = (page: Partial<Page> | undefined): Page => ({
+  from: checkedText(LIST, "from", page?.from ?? ""),
+  after: checkedText(LIST, "after", page?.after ?? ""),
+  limit: page?.limit ?? NO_LIMIT,
+});
 
 /** Wrong arguments would give an empty file. */
 function checkRead(file: unknown, range: unknown): void {
