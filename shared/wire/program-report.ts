@@ -48,6 +48,9 @@ export function programRank(report: Reporting | null): number {
  */
 export const hasFailed = (report: Reporting | null): boolean => report?.program?.failed !== undefined;
 
+/** Ranks hosts, the lowest first. Where it fails on all of them each gets its turn, so that one that was repaired is found. */
+export const failureCount = (report: Reporting | null): number => report?.program?.failed?.times ?? 0;
+
 interface Reporting {
   readonly program?: ProgramReport | undefined;
 }

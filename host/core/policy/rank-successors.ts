@@ -16,7 +16,7 @@ import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { HostEligibility } from "../../../shared/wire/operation-messages.ts";
 import { entryOf } from "../../../shared/wire/pool-entry.ts";
 import { compareHomes, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
-import { hasFailed } from "../../../shared/wire/program-report.ts";
+import { failureCount, hasFailed } from "../../../shared/wire/program-report.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
 
 /** Another host with its report, or with the reason why there is none. */
@@ -71,7 +71,7 @@ const lagReason = (lagMs: number, { maxLagMs }: SuccessorRules): string | null =
 function compare(a: Candidate, b: Candidate, rules: SuccessorRules): number {
   return (
     Number(a.unfit !== null) - Number(b.unfit !== null) ||
-    Number(hasFailedOn(a, rules.pool)) - Number(hasFailedOn(b, rules.pool)) ||
+    failureCount(homeOf(a, rules.pool).entry) - failureCount(homeOf(b, rules.pool).entry) ||
     Number(lacksRoom(a, rules.pool)) - Number(lacksRoom(b, rules.pool)) ||
     clockPenalty(a) - clockPenalty(b) ||
     compareHomes(homeOf(a, rules.pool), homeOf(b, rules.pool), rules) ||

@@ -10,7 +10,7 @@
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { isQuarantined as saysQuarantined, ineligibilityOf, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
 import { compareHomes, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
-import { hasFailed } from "../../../shared/wire/program-report.ts";
+import { failureCount, hasFailed } from "../../../shared/wire/program-report.ts";
 import type { HostHealth } from "../health/host-health.ts";
 import { poolReportOf } from "./pool-view.ts";
 import type { FailoverSettings } from "../health/timing.ts";
@@ -80,7 +80,7 @@ function isEligible(
 
 function compare(a: HostHealth, b: HostHealth, rules: CandidateRules, { maxLagMs }: FailoverSettings): number {
   return (
-    Number(hasProgramFailed(a, rules.pool)) - Number(hasProgramFailed(b, rules.pool)) ||
+    failureCount(entryOf(a, rules.pool)) - failureCount(entryOf(b, rules.pool)) ||
     shortage(a, rules.pool) - shortage(b, rules.pool) ||
     Number(isHostQuarantined(a)) - Number(isHostQuarantined(b)) ||
     suspicion(a) - suspicion(b) ||

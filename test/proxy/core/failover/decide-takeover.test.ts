@@ -360,6 +360,16 @@ describe("a host that distrusts its own clock", () => {
     expect(world.dead(A).take()).toEqual(["host-b deposes 1"]);
   });
 
+  it("is replaced by the host on which the pool's server has failed least often", () => {
+    const world = new World().atWork();
+    world.nowMs += 1;
+    const failed = (times: number) => ({ state: "fails", failed: { times, atMs: 0, reason: "no table" } }) as const;
+    world
+      .heard(B, report(B, { fence: fence(A, 1), slot: 11, program: failed(9) }))
+      .heard(C, report(C, { fence: fence(A, 1), slot: 11, program: failed(4) }));
+    expect(world.dead(A).take()).toEqual(["host-c deposes 1"]);
+  });
+
   /** Host-a serves with a wrong clock for a minute, because no host with a better one can take over yet. */
   function longDistrusted(): World {
     const world = new World().atWork();
