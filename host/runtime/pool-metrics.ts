@@ -158,7 +158,9 @@ export class HostMetrics {
     const add = (name: string, help: string, read: (space: Space) => number): void =>
       this.#gauge(name, help, [], (made) => {
         const space = this.#space();
-        if (space !== null) made.set(read(space));
+        // A gauge without labels would show 0, which means a full vault.
+        if (space === null) made.remove();
+        else made.set(read(space));
       });
     add("hotspare_vault_free_bytes", "Free bytes of the vault's file system", ({ freeBytes }) => freeBytes);
     add("hotspare_vault_free_inodes", "Free inodes of the vault's file system", ({ freeInodes }) => freeInodes);
