@@ -1,4 +1,5 @@
 /** Describes what changed and why, for the log, for metrics and for people who ask later. Pure. */
+import { entryOf } from "../../shared/wire/pool-entry.ts";
 import { isTooBusyToWrite } from "../../shared/wire/eligibility.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
@@ -65,6 +66,8 @@ export type ChangeEvent =
       readonly host: NodeId;
       readonly epoch: number;
       readonly phases: LossPhases | null;
+      /** The last primary has handed the pool over, whatever this proxy has suspected meanwhile. */
+      readonly isHandedOver?: true;
     };
 
 /** Milliseconds of each phase of a failover, from the end of the previous one. */
@@ -145,7 +148,12 @@ export function largeCommitEvents(before: HostHealth, after: HostHealth): Change
 const keysOf = ({ pool, largeCommits = [] }: HostReport["pools"][number]): readonly string[] =>
   largeCommits.map(({ lsn }) => `${pool} ${lsn}`);
 
-export function poolEvents(before: PoolView, after: PoolView, nowMs: number): ChangeEvent[] {
+export function poolEvents(
+  before: PoolView,
+  after: PoolView,
+  hosts: ReadonlyMap<NodeId, HostHealth>,
+  nowMs: number,
+): ChangeEvent[] {
   const { pool, state, claim } = after;
   const events: ChangeEvent[] = [];
   if (before.state !== state) {
@@ -154,7 +162,9 @@ export function poolEvents(before: PoolView, after: PoolView, nowMs: number): Ch
   }
   if (state === "serving" && claim !== null && (before.state !== state || before.claim?.fence.id !== claim.fence.id)) {
     const phases = phasesOf(before, nowMs);
-    events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases });
+    const entry = entryOf(hosts.get(claim.host)?.report?.body.pools ?? [], pool);
+    const planned = phases !== null && entry?.isHandedOver === true && ({ isHandedOver: true } as const);
+    events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases, ...planned });
   }
   return events;
 }

@@ -327,7 +327,7 @@ function decideAll(
     const fence = decision.view.fence?.id ?? null;
     effects.push(...decision.ask.map((standby): ProxyEffect => ({ type: "askVote", pool, fence, ...standby })));
     if (decision.order !== null) effects.push(...orderEffects(pool, decision.order));
-    effects.push(...asEffects(poolEvents(known.get(pool) ?? view, decision.view, inputs.nowMs)));
+    effects.push(...asEffects(poolEvents(known.get(pool) ?? view, decision.view, inputs.hosts, inputs.nowMs)));
   }
   return { pools, wakeMs };
 }

@@ -54,14 +54,14 @@ const AFTERWARDS: ReadonlyMap<string, string> = new Map([
  */
 export function takeoverNotice(event: Served, before: string | undefined): Notice | null {
   const { pool, host, epoch, phases } = event;
-  if (phases === null || host === before || epoch === 1) return null;
+  if (phases === null || host === before || epoch === 1 || event.isHandedOver === true) return null;
   // A host that stops hands its pools over, and the first takeover of all replaces nobody.
   if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
   const rest = AFTERWARDS.get(phases.cause) ?? ", and there is nothing for you to do now";
   return {
     about: `takeover of ${pool} in epoch ${epoch}`,
     headline: `${host} has taken ${pool} over${before === undefined ? "" : ` from ${before}`}.`,
-    detail: `The reason: ${causeText(phases.cause, before ?? "the host that served it")}. The takeover took ${spanText(phases.totalMs)}. No acknowledged write is lost${rest}.`,
+    detail: `The reason: ${causeText(phases.cause, before ?? "the host that served it")}. The takeover took ${spanText(phases.totalMs)}, and began epoch ${epoch}. No acknowledged write is lost${rest}.`,
     steps: [],
     isBad: false,
     lastsMs: 0,

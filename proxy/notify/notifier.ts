@@ -167,8 +167,14 @@ export class Notifier {
     for (const message of step.messages) void this.#send(message, places.get(message.to));
     for (const [place, { failures }] of step.board.lines) if (failures === 0) this.#problems.delete(place);
     onReport();
-    const isWell = !isMoving && !(found ?? []).some(({ isBad }) => isBad);
+    const isWell = found === null || (!isMoving && !found.some(({ isBad }) => isBad) && !this.#awaitsServer(now));
     if (isWell && ![...step.board.lines.values()].some(({ failures }) => failures >= MAX_FAILURES)) this.#beat();
+  }
+
+  /** A server that fails on every host looks well for a moment after each handover, while it starts. */
+  #awaitsServer({ pools }: ProxyStatus): boolean {
+    const runs = (id: string): boolean => this.#options.config().pools.some((one) => one.id === id && one.run !== null);
+    return pools.some(({ id, state, program }) => state === "serving" && runs(id) && program?.state !== "answers");
   }
 
   #isPlanned({ maintenance }: ProxyStatus): boolean {

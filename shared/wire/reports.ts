@@ -55,6 +55,8 @@ export const PoolReport = Type.Object({
   successor: Type.Optional(orNull(Id)),
   /** Why the application could not serve this state here, until a person changes something. */
   schemaProblem: Type.Optional(Text),
+  /** It serves because the last primary has handed the pool over. Absent: for another reason, or an older host. */
+  isHandedOver: Type.Optional(Type.Literal(true)),
   /** The version in which the pool is written, as far as this host has applied it; absent before the first record. */
   format: Type.Optional(Version),
   /** Milliseconds since the pool's thread last ticked; absent: the pool runs on the main thread (`mainTickAgeMs`). */

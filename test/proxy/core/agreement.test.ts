@@ -1,5 +1,6 @@
 /** Three proxies, of which this one is the first: its decisions alone, and with the opinions of the others. */
 import { describe, expect, it } from "vitest";
+import { takeoverNotice } from "../../../proxy/notify/notices-of.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
 import type { Answer, PoolObservation } from "../../../shared/wire/messages.ts";
 import { gossipRules } from "../../../proxy/core/gossip/gossip-state.ts";
@@ -238,6 +239,19 @@ describe("a proxy that sees the takeover of another proxy's order", () => {
     expect(served(world)).toEqual([]);
     world.heard(B, primary(B, 2));
     expect(served(world)).toEqual(["host-b 2"]);
+  });
+
+  it.each([
+    [{}, 1],
+    [{ isHandedOver: true }, 0],
+  ] as const)("tells people of it, unless the new primary reports a handover: %j", (more, count) => {
+    const world = atWork(P2)
+      .dead(A)
+      .heard(B, report(B, { role: "primary", serving: true, fence: fence(B, 2), ...more }));
+    const notices = world.effects.flatMap((effect) =>
+      effect.type === "event" && effect.event.type === "served" ? (takeoverNotice(effect.event, A) ?? []) : [],
+    );
+    expect(notices).toHaveLength(count);
   });
 
   it("reports the new primary even if it never doubted the old one", () => {

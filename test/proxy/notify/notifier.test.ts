@@ -76,6 +76,17 @@ test("a copy of a cluster tells nobody and calls no heartbeat until it is no cop
   await until(() => service.arrived.length > 0);
 });
 
+test("the heartbeat rests while the server of a pool starts, as it does after each handover if it is broken", async () => {
+  config = { ...config, pools: config.pools.map((pool) => ({ ...pool, run: "./shop" })) };
+  const serving = (state: "starts" | "answers"): ProxyStatus => ({ ...WELL, pools: [{ ...POOL, program: { state } }] });
+  status = serving("starts");
+  start();
+  await later(70);
+  expect(service.arrived).toEqual([]);
+  status = serving("answers");
+  await until(() => service.arrived.length > 0);
+});
+
 test("a proxy that may belong to a copy tells nothing until a host has answered", async () => {
   const hosts = DOWN.hosts.map((host) => ({ ...host, version: null }));
   status = { ...DOWN, hosts };
