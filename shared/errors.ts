@@ -287,6 +287,8 @@ export class HotspareError extends Error {
     details: ErrorDetails = {},
     options?: { cause?: unknown; message?: string; exit?: number; retry?: boolean },
   ) {
+    if (!Object.hasOwn(ERRORS, code))
+      throw new TypeError(`HotspareError has no code ${code}. An application throws an Error with a statusCode`);
     super(options?.message ?? fill(ERRORS[code].message, details), options);
     this.name = "HotspareError";
     this.code = code;

@@ -56,6 +56,13 @@ export function logLateFailure(payload: unknown, request: FastifyRequest, { raw 
   });
 }
 
+/** A hook for applications without a schema. People see their `create table`, and not that it lacks `export`. */
+export function explainMissingTable(_request: unknown, _reply: unknown, error: unknown, done: () => void): void {
+  if (error instanceof Error && /^no such table: \S+$/.test(error.message))
+    error.message += ". The application exports no schema. Write `export const schema`";
+  done();
+}
+
 function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
   const { log, method, url: path, headers, routeOptions } = request;
   const place = nearestPlace(thrown) ?? (routeOptions.config as { [DECLARED]?: string | null })[DECLARED] ?? null;
@@ -167,7 +174,7 @@ const USUAL = [
 /** Says which content types the application accepts at the route of a request that has another one. */
 function acceptedTypes({ server, headers }: FastifyRequest): string {
   const known = USUAL.filter((type) => server.hasContentTypeParser(type));
-  if (known.length > 0) return `send ${known.join(" or ")}`;
+  if (known.length > 0) return `send ${known.join(" or ")}, or a type for which the application has its own parser`;
   const isType = /^[^\s/;]+\/[^\s/;]+/.test(headers["content-type"] ?? "");
   return isType ? "this route accepts none of the usual types" : "send a type and a subtype, such as image/png";
 }

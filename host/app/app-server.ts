@@ -30,7 +30,14 @@ import type { PoolAccess } from "../commit/pool-access.ts";
 import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
-import { logLateFailure, noteRoutePlace, sendNotFound, sendErrorResponse, sendProblem } from "./app-error.ts";
+import {
+  explainMissingTable,
+  logLateFailure,
+  noteRoutePlace,
+  sendNotFound,
+  sendErrorResponse,
+  sendProblem,
+} from "./app-error.ts";
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
@@ -92,6 +99,7 @@ export class AppServer {
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
     if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
+    if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
     let isLoading = true;
     warnOfListening(server.fastify, options.log, () => isLoading);
     const contexts: FastifyInstance[] = [];

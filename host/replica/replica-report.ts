@@ -37,6 +37,7 @@ export function reportOf(state: ReplicaState, now: number, fault: CopyFault | nu
     unfit: unfitOf(state, now),
     alarm: alarm ? `${alarm.code}: slot ${alarm.slot}: ${alarm.reason}` : fault && refusalText(fault.error),
     ...successorIn(state),
+    ...(serving && state.lastTerm?.reason === "switchover" && { isHandedOver: true }),
     ...stuckRecordIn(state),
     ...(state.unfit !== null && fault === null && { schemaProblem: state.unfit }),
     ...(applied && { format: applied.writeVersion }),

@@ -13,3 +13,7 @@ it("an error of another copy of the package is recognised, and an error that onl
     false,
   ]);
 });
+
+it("an application that makes an error with a code of its own is told what to throw", () => {
+  expect(() => new HotspareError("taken" as never)).toThrow("has no code taken. An application throws an Error");
+});

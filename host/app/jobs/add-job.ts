@@ -44,7 +44,10 @@ const MAX_DELAY_MS = 100 * 365 * 24 * 60 * 60_000;
  */
 export function addJob(db: Db, commit: Commit, name: string, data: unknown, options: JobOptions = {}): boolean {
   if (typeof (commit as Partial<Commit> | undefined)?.lsn !== "number")
-    throw wrongJob(name, "call addJob(db, commit, name, data) with both arguments of the function in pool.write");
+    throw wrongJob(
+      typeof commit === "string" ? commit : name,
+      "call addJob(db, commit, name, data) with both arguments of the function in pool.write",
+    );
   return insertJob(db, commit, readNew(name, data, options));
 }
 

@@ -4,6 +4,7 @@
  * Such a worker has a lease on each job. A call with a lease changes nothing if another worker has claimed the job since.
  * The statements are those of workers beside hosts, and `job-keeper.ts` frees jobs whose leases are over.
  */
+import { inspect } from "node:util";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import type { Commit } from "../../store/store.ts";
@@ -96,9 +97,8 @@ const NOT_BEGUN = "select id from jobs where id = ? and state in ('failed', 'lat
 
 export const jobQueue: JobQueue = {
   add: (db, commit, { id, name, data, ...options }) => addJobWithId(db, commit, { id, name, data }, options),
-  find: (db, id) => (db.prepare(FIND).get(id) as QueuedJob | undefined) ?? null,
-  countWaiting: (db, name, max) =>
-    Number(db.prepare(`select count(*) as n from (select 1 ${WAITING} limit ?)`).get(name, max)?.["n"]),
+  find: (db, id) => (db.prepare(FIND).get(checkedText("id", id)) as QueuedJob | undefined) ?? null,
+  countWaiting,
   claim,
   hold,
   complete,
@@ -107,8 +107,15 @@ export const jobQueue: JobQueue = {
   remove: (db, commit, id) => change(db, commit, sql.deleteJobs("select ?"), id),
 };
 
+function countWaiting(db: Db, name: string, max: number): number {
+  if (typeof max !== "number") throw wrong("max", max, "a number");
+  const count = db.prepare(`select count(*) as n from (select 1 ${WAITING} limit ?)`);
+  return Number(count.get(checkedText("name", name), max)?.["n"]);
+}
+
 function claim(db: Db, commit: Commit, { names, limit = 1, holdMs }: ClaimOptions): readonly Lease[] {
   checkCounts({ limit, holdMs });
+  if (typeof names !== "object") throw wrong("names", names, "a list of texts");
   const leases: Lease[] = [];
   let bytes = 0;
   for (const name of names) {
@@ -158,7 +165,11 @@ function fail(...[db, commit, lease, failure]: Parameters<JobQueue["fail"]>): "l
 /** `open`: the lease is the newest, and the job has not ended. */
 type LeaseState = "open" | "later" | "done" | "failed" | LeaseLoss;
 
-function stateOf(db: Db, { id, token }: Lease): LeaseState {
+function stateOf(db: Db, lease: Lease): LeaseState {
+  const { id, token } = Object(lease) as Partial<Lease>;
+  if (typeof id !== "string") throw wrong("lease", lease, "one result of claim: { id, token }");
+  // A token from a URL or a header would count as lost.
+  if (typeof token !== "number") throw wrong("token", token, "a number");
   const row = db.prepare("select state, token from jobs where id = ?").get(id);
   if (row === undefined) return "absent";
   if (row["token"] !== token) return "lost";
@@ -170,13 +181,22 @@ const lossOf = (state: LeaseState): LeaseLoss => (state === "absent" ? "absent" 
 
 /** Returns whether there was a job to change. */
 const change = (db: Db, commit: Commit, statements: readonly string[], id: string): boolean =>
-  statements.map((statement) => runInCommit(db, [statement, id], commit)).at(-1)?.length === 1;
+  statements.map((statement) => runInCommit(db, [statement, checkedText("id", id)], commit)).at(-1)?.length === 1;
 
 /** SQLite would accept other values: a lease without a time never ends, and a negative limit claims all jobs. */
 function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, count] of Object.entries(counts)) {
-    if (Number.isSafeInteger(count) && count >= 0) continue;
-    const reason = `jobQueue got ${String(count)} as ${name}. Pass a whole number from 0 on`;
-    throw new HotspareError("HS_WRITE_MISUSE", { reason });
+    if (!Number.isSafeInteger(count) || count < 0) throw wrong(name, count, "a whole number from 0 on");
   }
 }
+
+/** Anything else would match no job, and nobody would notice. */
+function checkedText(name: string, value: unknown): string {
+  if (typeof value !== "string") throw wrong(name, value, "a text");
+  return value;
+}
+
+const wrong = (name: string, found: unknown, accepted: string): HotspareError =>
+  new HotspareError("HS_WRITE_MISUSE", {
+    reason: `jobQueue got ${inspect(found, { depth: 0, maxStringLength: 80 })} as ${name}. Pass ${accepted}`,
+  });

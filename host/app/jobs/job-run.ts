@@ -42,6 +42,7 @@ export interface JobRunOptions {
 const MAX_RESULT_LETTERS = 128 * 1024;
 export const LOST = "it was cancelled, or another worker has it";
 const RETURNED = "its function run has returned already. Await what it calls there";
+const COMPLETED = "complete has ended the job before. Call complete last";
 /** Shorter jobs are not reported as slow. */
 const LONG_MS = 60_000;
 
@@ -187,7 +188,8 @@ export class JobRun {
   async #stepOnce<Result>(title: string, work: () => Result | Promise<Result>): Promise<Result> {
     const { pool } = this.#options;
     const [[known] = []] = await this.#store(() => pool.read("linearizable", step(this.claim, title)));
-    if (known === undefined) throw this.#wrong(`step ${title} was called, but ${this.#over ?? LOST}`);
+    if (known === undefined)
+      throw this.#wrong(`step ${title} was called, but ${this.#over ?? (this.#end === null ? LOST : COMPLETED)}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await work()) ?? null;
     // The end of the job has removed its steps, and no attempt follows that could need the result.

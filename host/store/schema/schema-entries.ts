@@ -89,7 +89,8 @@ function solutionOf(id: string, position: number, count: number): string {
   if (id.startsWith("hotspare-program-"))
     return "the pool belongs to a server: give it `run` and `data` again, or start `hotspare up` with --run and --data";
   if (position > 0) return "run the application's newest version on this host, or restore the entry if it was removed";
-  const own = "give this one a pool of its own, such as pools: [{ id: mine, app: ./app.ts }]";
+  const own =
+    "give this one a pool of its own, such as pools: [{ id: mine, app: ./app.ts }], or a standalone host another --data folder";
   if (id.startsWith("spaces-")) return `the pool belongs to spaces, the default application; ${own}`;
   const likely =
     count === 0

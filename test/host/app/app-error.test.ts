@@ -74,3 +74,12 @@ it.each([
   expect([answer.statusCode, answer.json()]).toMatchObject([status, { code: `HTTP_${status}`, detail }]);
   expect(lines).toEqual([]);
 });
+
+it("the log says that an application without a schema lacks the export, if a table is missing", async () => {
+  const register: App = async (app) => void app.get("/", () => Promise.reject(new Error("no such table: note")));
+  const app = { name: "test", register, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  await own.fastify.inject("/");
+  await own.close();
+  expect(JSON.stringify(lines)).toContain("no such table: note. The application exports no schema");
+});

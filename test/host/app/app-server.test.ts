@@ -719,8 +719,9 @@ describe("a body that an application gets from the standard parsers", () => {
     };
     const detailOf = async (app: App): Promise<unknown> => (await post(app, "a/b", "x", "/inner")).json();
     const begin = "The content type a/b is not supported here: send application/json or text/plain";
-    expect(await detailOf(echo)).toMatchObject({ status: 415, detail: begin });
-    expect(await detailOf(own)).toMatchObject({ detail: `${begin} or application/octet-stream` });
+    const end = ", or a type for which the application has its own parser";
+    expect(await detailOf(echo)).toMatchObject({ status: 415, detail: `${begin}${end}` });
+    expect(await detailOf(own)).toMatchObject({ detail: `${begin} or application/octet-stream${end}` });
   });
 
   it("may begin with a byte-order mark", async () => {

@@ -62,3 +62,16 @@ it("the queue rejects a claim without a time or with a negative limit, and a job
     expect(() => jobQueue.add(db, commit, { name: "mail" } as never)).toThrow("needs an id");
   });
 });
+
+it.each<[string, (db: Db, commit: Commit, lease: Lease) => unknown]>([
+  ["'mail' as names", (db, commit) => jobQueue.claim(db, commit, { names: "mail" as never, holdMs: 1 })],
+  ["'7' as token", (db, commit, { id }) => jobQueue.complete(db, commit, { id, token: "7" as never })],
+  ["'a' as lease", (db, commit, { id }) => jobQueue.complete(db, commit, id as never)],
+  ["6 as id", (db) => jobQueue.find(db, 6 as never)],
+  ["7 as id", (db, commit) => jobQueue.remove(db, commit, 7 as never)],
+  ["undefined as max", (db) => jobQueue.countWaiting(db, "mail", undefined as never)],
+])("the queue refuses %s, which would match no job", (found, call) => {
+  const lease = claimed();
+  write((db, commit) => void expect(() => call(db, commit, lease)).toThrow(`jobQueue got ${found}`));
+  expect.assertions(1);
+});

@@ -68,3 +68,15 @@ test("an error whose stack names nobody is placed by its cause, as that of fetch
   });
   expect(run.calls.placeOf(error)).toBe("/srv/jobs.ts:35:43");
 });
+
+test("a step after complete says that complete comes last, and blames no other worker", async () => {
+  const { kept, run } = attempt(() => undefined);
+  let end: unknown;
+  const performed = run.perform({ run: ({ step, complete }) => complete().then(() => step("mail", () => 1)) });
+  performed.catch((error: unknown) => (end = error));
+  await until(async () => {
+    await kept.clock.pass(10);
+    return end !== undefined;
+  });
+  expect(String(end)).toContain("Call complete last");
+});
