@@ -27,13 +27,17 @@ export function noticesOf(
   const all = findings({ ...status, untold: [] }, { ...UNDER_SYSTEMD, startCommand }).filter(
     ({ tone }) => tone !== "ok",
   );
+  const others = status.proxies.filter(({ id }) => id !== status.self);
+  // Several proxies seldom fail at once. The others may serve, and know nothing of what this one sees.
+  const isAlone = others.length > 1 && others.every(({ health }) => health === "down");
   const found = all
     .filter(({ tone }) => tone !== "moving")
     .map(({ tone, headline, detail, steps, awaitsHost }, rank): Notice => {
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = headline.slice(0, MAX_ABOUT);
-      return { about, headline, detail, steps, isBad, rank, lastsMs, ...(awaitsHost && { awaitsHost }) };
+      const seen = isAlone ? `${status.self} may be cut off from the others, and sees: ${headline}` : headline;
+      return { about, headline: seen, detail, steps, isBad, rank, lastsMs, ...(awaitsHost && { awaitsHost }) };
     });
   const works = status.pools.flatMap(({ state, trouble }) =>
     state === "taking-over" && isWork(trouble) ? [trouble] : [],

@@ -87,6 +87,15 @@ test("the heartbeat rests while the server of a pool starts, as it does after ea
   await until(() => service.arrived.length > 0);
 });
 
+test("a proxy that hears none of several others does not speak for the cluster", async () => {
+  const [own] = DOWN.proxies;
+  const silent = ["proxy-2", "proxy-3"].map((id) => ({ ...own!, id, health: "down" }));
+  status = { ...DOWN, proxies: [own!, ...silent] };
+  start();
+  await until(() => people.arrived.length > 0);
+  expect(subjects()[0]).toContain("proxy-1 may be cut off from the others, and sees: No host serves.");
+});
+
 test("a proxy that may belong to a copy tells nothing until a host has answered", async () => {
   const hosts = DOWN.hosts.map((host) => ({ ...host, version: null }));
   status = { ...DOWN, hosts };
