@@ -72,6 +72,6 @@ it.each<[string, (db: Db, commit: Commit, lease: Lease) => unknown]>([
   ["undefined as max", (db) => jobQueue.countWaiting(db, "mail", undefined as never)],
 ])("the queue refuses %s, which would match no job", (found, call) => {
   const lease = claimed();
-  write((db, commit) => void expect(() => call(db, commit, lease)).toThrow(`jobQueue got ${found}`));
+  write((db, commit) => expect(() => call(db, commit, lease)).toThrow(`jobQueue got ${found}`));
   expect.assertions(1);
 });
