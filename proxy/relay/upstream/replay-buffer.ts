@@ -126,8 +126,9 @@ export class ReplayBuffer {
   release(): void {
     if (this === EMPTY_BODY) return;
     this.#whole = false;
-    if (this.#sink === null) this.#stored.drop();
-    else this.#pump();
+    if (this.#sink === null) return this.#stored.drop();
+    this.#pump();
+    this.#balance();
   }
 
   /** Sends what the sink has room for, in order: the kept bytes, and then those that came too late to be kept. */

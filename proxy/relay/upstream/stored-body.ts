@@ -65,9 +65,9 @@ export class StoredBody {
     return this.#memoryBytes >= memoryBytes || this.#exceedsMemory;
   }
 
-  /** Whether the disk lags behind. */
+  /** Whether the disk lags behind. What was dropped is never written. */
   get isBusy(): boolean {
-    return this.#hasDisk && this.#diskBytes - this.#writtenBytes > MAX_UNWRITTEN_BYTES;
+    return this.#hasDisk && !this.#isDropped && this.#diskBytes - this.#writtenBytes > MAX_UNWRITTEN_BYTES;
   }
 
   /** `exceeds`: whether the chunk may exceed the limit for one body or the disk. Returns false if there is no room. */

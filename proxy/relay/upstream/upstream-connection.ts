@@ -11,7 +11,7 @@ import type { Framing } from "../../http1/framing.ts";
 import { HttpRejection } from "../../http1/http-rejection.ts";
 import { passingTrailers } from "../../http1/trailers.ts";
 import type { DataReader, MemoryUser } from "./read-memory.ts";
-import type { ReplayBuffer, BodySink } from "./replay-buffer.ts";
+import { EMPTY_BODY, type BodySink, type ReplayBuffer } from "./replay-buffer.ts";
 import { COPIED_BYTES, writeChunk, writeLastChunk, writeWhole } from "./socket-writing.ts";
 
 /** Receives the result of a request at a host. No call follows `onWhole`, `onEnd`, `onFailure` or `onInvalid`. */
@@ -141,6 +141,8 @@ export class UpstreamConnection implements BodySink, DataReader {
   passTo(listener: AttemptListener): boolean {
     if (!this.#bodySent || this.#state !== "head") return false;
     this.#request?.body.detach();
+    // The next attempt has the body now, and the end of this one must not take it away.
+    this.#request &&= { ...this.#request, body: EMPTY_BODY };
     this.#listener = listener;
     this.resume();
     return true;

@@ -114,6 +114,19 @@ describe("a body that is too large for the memory", () => {
     await fc.assert(property, { numRuns: 60 });
   });
 
+  it("goes on when the host begins to answer while the client waits for the disk", async () => {
+    const [source, host] = [new Source(), new Host(99)];
+    const body = bodyWith(source, 0, new ByteBudget(1 << 20));
+    const first = "a".repeat(100_000);
+    body.attach(host);
+    body.feed(Buffer.from(first));
+    expect(source.paused).toBe(true);
+    body.release();
+    expect(source.paused).toBe(false);
+    await play(body, source, host, ["b", "c"]);
+    expect(host.received).toBe(`${first}bc`);
+  });
+
   it("streams, and cannot be sent again, when the disk is used up", async () => {
     const source = new Source();
     const body = bodyWith(source, 4, new ByteBudget(8));

@@ -13,6 +13,7 @@ interface Open {
   readonly host: Duplex;
   /** Calls of its listener and its pool. */
   readonly told: string[];
+  readonly listener: AttemptListener;
   readonly ask: (listener?: Partial<AttemptListener>) => void;
 }
 
@@ -43,7 +44,7 @@ function open(): Open {
       { ...tell, ...listener },
     );
   };
-  return { connection, host, told, ask };
+  return { connection, host, told, listener: tell, ask };
 }
 
 const OK = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n";
@@ -63,6 +64,25 @@ describe("a connection of the proxy to a host", () => {
     await say(host, OK);
     await say(host, "cd");
     expect(told).toEqual(["answered 200", "idle", "finished", "answered 200", "cd", "idle", "finished"]);
+  });
+
+  it("leaves a body alone that has gone to another host, when it hears a late answer", async () => {
+    const source = { pause: () => undefined, resume: () => undefined, onBodyFull: () => undefined };
+    const body = new ReplayBuffer({ source, memoryBytes: 99, memory: new ByteBudget(99), disk: null });
+    const { connection, host, listener } = open();
+    const framing = { type: "length", bytes: 2 } as const;
+    connection.send({ method: "PUT", head: "PUT / HTTP/1.1\r\n\r\n", framing, body }, listener);
+    for (const part of ["a", "b"]) body.feed(Buffer.from(part));
+    body.finish("");
+    expect(connection.passTo(listener)).toBe(true);
+    const taken: string[] = [];
+    // The next host has room for one part at a time.
+    const take = (part: Buffer): boolean => taken.push(String(part)) === 0;
+    body.attach({ take, finish: () => void taken.push("end"), breakOff: () => undefined });
+
+    await say(host, `${OK}no`);
+    body.more();
+    expect(taken).toEqual(["a", "b", "end"]);
   });
 
   it("reads an answer that comes at once as a whole, wherever it begins", async () => {
