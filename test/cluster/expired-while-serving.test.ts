@@ -145,7 +145,7 @@ test.each([
   for (const id of [...nodes.ids, "."]) install(id, right.issue("node"));
   // The first host is the first choice for a new pool, too.
   install("host-a", wrong === "CA" ? other.issue("node") : right.issue("node", { names: "IP:192.0.2.9" }));
-  install("proxy-3", other.issue("node"));
+  install("proxy-3", wrong === "CA" ? other.issue("node") : right.issue("node", { usages: "serverAuth" }));
   nodes.startAll();
   const put = async (space: string): Promise<number> => {
     const headers = { "content-type": "application/json" };
@@ -169,6 +169,7 @@ test.each([
   expect(await put("second")).toBe(201);
   expect((await pool())?.primary).toBe(primary === "host-b" ? "host-c" : "host-b");
 
+  if (wrong === "name") expect(await nodes.output("doctor")).toContain("key usages serverAuth and clientAuth");
   install("proxy-3", right.issue("node"));
   await until(async () => (await ready("proxy-3")) === 200);
   await until(async () => (await nodes.output("doctor")).includes(advice));

@@ -1,6 +1,7 @@
 /** Says why no other host could take a pool over now, from what the proxies report. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
-import type { HostStatus, PoolStatus } from "../../../proxy/status/status-view.ts";
+import { isDataRejected } from "../../../shared/tls/reported-concerns.ts";
+import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../../../proxy/status/status-view.ts";
 
 /**
  * Returns the reason of each other host; `null`: one is able, the pool moves, waits for its last primary or should not
@@ -10,6 +11,7 @@ export function noSuccessorText(
   { id, state, primary, able, awaits = null, exported = null, alone = null }: PoolStatus,
   hosts: readonly HostStatus[],
   config: Pick<Config, "hosts">,
+  proxies: readonly Pick<ProxyNodeStatus, "id" | "certificates">[],
 ): string | null {
   if (able === undefined || able.length > 0 || exported !== null || alone !== null) return null;
   // A host that is awaited may still return, and the others may still start.
@@ -18,7 +20,12 @@ export function noSuccessorText(
   const others = hosts.filter((host) => host.id !== primary && !idle.has(host.id));
   if (others.length === 0) return null;
   const what = primary === null ? "no host can take it over now" : "no failover is possible now";
-  return `${what} (${others.map((host) => `${host.id}: ${whyUnable(host, id)}`).join(", ")})`;
+  const why = (host: HostStatus): string => {
+    const blind = proxies.filter(({ certificates = [] }) => isDataRejected(certificates, host.id));
+    if (blind.length === 0) return whyUnable(host, id);
+    return `a certificate is rejected between it and ${blind.map((proxy) => proxy.id).join(" and ")}`;
+  };
+  return `${what} (${others.map((host) => `${host.id}: ${why(host)}`).join(", ")})`;
 }
 
 function whyUnable(host: HostStatus, pool: string): string {

@@ -106,7 +106,7 @@ function poolTable({ pools, hosts, proxies }: ClusterStatus, { colours, config }
     pool.standbys.map(({ host, slot, lagMs }) => `${host} at ${slot} (${lagText(lagMs)})`).join(", "),
     pool.parked,
     safeText(
-      [onlyAtText(pool), ...poolRemarks(pool), noSuccessorText(pool, hosts, config)]
+      [onlyAtText(pool), ...poolRemarks(pool), noSuccessorText(pool, hosts, config, proxies)]
         .filter((text) => text !== null)
         .join("; "),
     ),

@@ -20,6 +20,9 @@ const shareCas = (key: string): string =>
 const NAME =
   "issue a certificate for that host that names this address, as docs/tls.md says: nodes apply the files within seconds";
 
+const USAGES =
+  "issue the certificates of these machines with the extended key usages serverAuth and clientAuth: nodes apply the files within seconds";
+
 const RENEW =
   "renew the certificate that has expired, on one of these two machines. If you just have, wait: proxies try again within 15 s";
 
@@ -31,6 +34,7 @@ function caCure(concern: Concern): string | null {
   if (reason.includes("is not valid before") || (isQuarantined && reason.includes("expired on")))
     return `${setClockOf(`the machine of ${id}`)}. If it is right, replace the certificate`;
   if (isOfTrial(concern) && reason.includes("altnames")) return NAME;
+  if (isOfTrial(concern) && /purpose/i.test(reason)) return USAGES;
   if (isOfTrial(concern)) return /has.expired/i.test(reason) ? RENEW : shareCas(keysIn(reason));
   return concern.reason.includes("another CA has signed the new certificate") ? ADD_CA : authorityCure(concern.reason);
 }
