@@ -1,5 +1,6 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
+import { bad, step, type Finding } from "../status/findings/finding.ts";
 import { findings } from "../status/findings/findings.ts";
 import { UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import { isWork } from "../../shared/wire/work.ts";
@@ -22,7 +23,7 @@ const MAX_ABOUT = 300;
 export function noticesOf(
   status: ProxyStatus,
   startCommand = UNDER_SYSTEMD.startCommand,
-): { readonly found: readonly Notice[]; readonly isMoving: boolean; readonly work: string | null } {
+): { readonly found: readonly Notice[]; readonly isMoving: boolean } {
   // People cannot learn from a message that no message reaches them.
   const all = findings({ ...status, untold: [] }, { ...UNDER_SYSTEMD, startCommand }).filter(
     ({ tone }) => tone !== "ok",
@@ -30,20 +31,27 @@ export function noticesOf(
   const others = status.proxies.filter(({ id }) => id !== status.self);
   // Several proxies seldom fail at once. The others may serve, and know nothing of what this one sees.
   const isAlone = others.length > 1 && others.every(({ health }) => health === "down");
-  const found = all
-    .filter(({ tone }) => tone !== "moving")
-    .map(({ tone, headline, detail, steps, awaitsHost }, rank): Notice => {
+  const moving = status.pools.filter(({ state }) => state === "taking-over");
+  const working = moving.flatMap(({ id, trouble }) => (isWork(trouble) ? [longWork(id, trouble)] : []));
+  const found = [...working, ...all.filter(({ tone }) => tone !== "moving")].map(
+    ({ tone, headline, detail, steps }, rank): Notice => {
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = headline.slice(0, MAX_ABOUT);
       const seen = isAlone ? `${status.self} may be cut off from the others, and sees: ${headline}` : headline;
-      return { about, headline: seen, detail, steps, isBad, rank, lastsMs, ...(awaitsHost && { awaitsHost }) };
-    });
-  const works = status.pools.flatMap(({ state, trouble }) =>
-    state === "taking-over" && isWork(trouble) ? [trouble] : [],
+      return { about, headline: seen, detail, steps, isBad, rank, lastsMs };
+    },
   );
-  return { found, isMoving: all.some(({ tone }) => tone === "moving"), work: works[0] ?? null };
+  return { found, isMoving: moving.length > working.length };
 }
+
+/** Such a takeover is an outage of its own. The words for other outages would send people to restart the host that is at work. */
+const longWork = (pool: string, work: string): Finding =>
+  bad(
+    `${pool} waits for its next primary.`,
+    `${work}. Requests wait for a while, then they fail with 503.`,
+    step("Wait.", "Every other host would have to begin it anew.", null),
+  );
 
 /** What people have to do after a takeover, by its cause. */
 const AFTERWARDS: ReadonlyMap<string, string> = new Map([

@@ -147,8 +147,8 @@ export class Notifier {
     const now = status();
     this.#isOriginal ||= now.hosts.some(({ version }) => version !== null);
     if (!this.#isOriginal) return;
-    const { found, isMoving, work } = this.#isPlanned(now)
-      ? { found: null, isMoving: false, work: null }
+    const { found, isMoving } = this.#isPlanned(now)
+      ? { found: null, isMoving: false }
       : noticesOf(now, this.#options.startCommand);
     const places = this.#places();
     const step = look(
@@ -156,7 +156,6 @@ export class Notifier {
       {
         found,
         isMoving,
-        work,
         places: [...places.keys()],
         peers: peers().map(({ proxy, isSilent, content }) => ({ proxy, isSilent, report: content?.notices ?? null })),
         claimMs: claimTimeMs(gossip.intervalMs),

@@ -13,8 +13,6 @@ export interface Notice {
   readonly steps: readonly NoticeStep[];
   /** Whether clients notice it. */
   readonly isBad: boolean;
-  /** It is about pools that wait for a host. */
-  readonly awaitsHost?: true;
   /** Its place among the findings of the moment: what clients notice comes first. */
   readonly rank?: number;
   /** What passes sooner is not told. 0: it has happened, such as a takeover, and is told at once. */
@@ -75,18 +73,6 @@ export function observe(before: Matters, found: readonly Notice[], isMoving: boo
     after.set(notice.about, { notice, sinceMs, goneMs: null, due });
   }
   return new Map([...after].slice(-MAX_MATTERS));
-}
-
-const WAIT: NoticeStep = { order: "Wait.", because: "Every other host would have to begin it anew.", command: null };
-
-/** An outage stays open while a host takes over. Its first words would send people to restart the host that is at work. */
-export function withWork(matters: Matters, work: string | null): Matters {
-  if (work === null) return matters;
-  const retold = (matter: Matter): Matter =>
-    matter.notice.awaitsHost === true && matter.goneMs === null
-      ? { ...matter, notice: { ...matter.notice, detail: `${work}. Requests wait meanwhile.`, steps: [WAIT] } }
-      : matter;
-  return new Map([...matters].map(([about, matter]) => [about, retold(matter)]));
 }
 
 export const isThere = ({ goneMs }: Matter, nowMs: number): boolean => goneMs === null || nowMs - goneMs < FLICKER_MS;

@@ -16,7 +16,6 @@ import {
   observe,
   OVER_MS,
   withDue,
-  withWork,
   type Matters,
   type Notice,
   type NoticeEntry,
@@ -63,8 +62,6 @@ export interface Look {
   /** `null`: a maintenance is on, in which trouble is planned. */
   readonly found: readonly Notice[] | null;
   readonly isMoving: boolean;
-  /** What that host does, if it takes long. */
-  readonly work?: string | null;
   readonly places: readonly string[];
   readonly peers: readonly NoticePeer[];
   /** How long other proxies may need to hear of a claim. */
@@ -112,13 +109,12 @@ export const happened = (
 /** Call it every second or so. Returns the messages to send now; `wasTold` or `hasFailed` must follow each. */
 export function look(
   before: NoticeBoard,
-  { found, isMoving, work = null, places, peers, claimMs }: Look,
+  { found, isMoving, places, peers, claimMs }: Look,
   nowMs: number,
 ): { readonly board: NoticeBoard; readonly messages: readonly NoticeMessage[] } {
   const { silent, living } = presentPeers(before.silent, peers, nowMs);
   const learned = learn({ ...before, silent }, living, nowMs);
-  const observed =
-    found === null ? lastingOf(before.matters) : observe(withWork(before.matters, work), found, isMoving, nowMs);
+  const observed = found === null ? lastingOf(before.matters) : observe(before.matters, found, isMoving, nowMs);
   const count = (to: string, about: string): number => learned.told.get(keyOf(to, about))?.count ?? 0;
   const matters = new Map(
     [...observed].flatMap(([about, known]) => {
@@ -128,10 +124,14 @@ export function look(
     }),
   );
   const board = { ...learned, matters, lookingMs: found === null ? nowMs : before.lookingMs };
+  // People would take an end for the end of all trouble, while clients fail for a new reason that has not lasted yet.
+  const isUnsure = [...matters.values()].some(
+    ({ notice, goneMs, due }) => notice.isBad && goneMs === null && due.size === 0,
+  );
   const lines = new Map<string, Line>();
   const messages: NoticeMessage[] = [];
   for (const to of places) {
-    const entries = entriesFor(board, to, living, nowMs);
+    const entries = entriesFor(board, to, living, nowMs).filter(({ kind }) => kind !== "over" || !isUnsure);
     const isBehind = [...matters].some(([about, { due }]) => count(to, about) < (due.get(to) ?? 0));
     const line = stepLine(
       board.lines.get(to) ?? NEW_LINE,

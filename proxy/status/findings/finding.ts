@@ -19,8 +19,6 @@ export interface Finding {
   readonly headline: string;
   readonly detail: string;
   readonly steps: readonly Step[];
-  /** It is about pools that wait for a host, so a takeover ends it. */
-  readonly awaitsHost?: true;
   /** Other events say when it began. */
   readonly hasEvents?: true;
   /** The same in a terminal, with longer cures. Absent: the doctor probes this itself, and knows more. */

@@ -132,7 +132,7 @@ export function unserved(
     ...hostsBack(hosts, around),
     step("See why no host takes over.", "It names what each one lacks.", "hotspare doctor"),
   );
-  return [{ ...finding, awaitsHost: true, lines: waiting.map((pool) => unservedLine(pool, hosts)) }];
+  return [{ ...finding, lines: waiting.map((pool) => unservedLine(pool, hosts)) }];
 }
 
 const NEWEST_VAULT = step(

@@ -6,6 +6,7 @@ import { openNotifier } from "../../../proxy/notify/notifier.ts";
 import { noticeSender } from "../../../proxy/notify/send-notice.ts";
 import type { ProxyStatus } from "../../../proxy/status/proxy-status.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
+import { parsePoolId } from "../../../shared/ids.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { followed } from "../../pictures/screens.ts";
 import { fasterClock } from "../../quick-clock.ts";
@@ -94,6 +95,25 @@ test("a proxy that hears none of several others does not speak for the cluster",
   start();
   await until(() => people.arrived.length > 0);
   expect(subjects()[0]).toContain("proxy-1 may be cut off from the others, and sees: No host serves.");
+});
+
+test("each pool that waits for a long schema entry is told with its own host, and with no advice to restart it", async () => {
+  const working = (id: string, host: string) =>
+    ({
+      ...POOL,
+      id: parsePoolId(id),
+      state: "taking-over",
+      primary: null,
+      trouble: `${host} runs schema entry v2 for 9 s`,
+    }) as const;
+  status = { ...WELL, pools: [working("main", "host-b"), working("extra", "host-a")] };
+  start();
+  await until(() => people.arrived.length > 0);
+  const body = people.arrived[0]?.body;
+  expect(body).toMatch(/main waits for its next primary.{1,20}host-b runs schema entry v2/);
+  expect(body).toMatch(/extra waits for its next primary.{1,20}host-a runs schema entry v2/);
+  expect(body).toContain("Every other host would have to begin it anew");
+  expect(service.arrived).toEqual([]);
 });
 
 test("a proxy that may belong to a copy tells nothing until a host has answered", async () => {

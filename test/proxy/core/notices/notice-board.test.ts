@@ -119,6 +119,15 @@ describe("two proxies", () => {
     expect(site.told).toEqual([BEGUN, OVER, BEGUN]);
   });
 
+  it("give no all-clear while requests fail for a new reason, but tell both together", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.found = [DOWN];
+    site.run(300).found = [];
+    site.run(30).found = [notice("The vault is full.")];
+    expect(site.run(55).told).toEqual([BEGUN]);
+    expect(site.run(30).told).toEqual([BEGUN, OVER, "begun: The vault is full."]);
+  });
+
   it("tell nothing that repaired itself within a minute, but each takeover", () => {
     const site = new Site("proxy-1", "proxy-2");
     site.found = [DOWN];
