@@ -47,6 +47,8 @@ export class FakeNodes {
   fit: readonly string[] = [];
   /** Sets what the hosts report after a handover. */
   handedOver: () => void = () => undefined;
+  /** Called when a host has made its answer to a heartbeat. */
+  reported: (host: string) => void = () => undefined;
   /** The reaction of a host to an order. */
   ordered: (host: string, order: Request<"promote">) => Answer<"promote"> = (host) => {
     this.serve(host, 2);
@@ -143,6 +145,7 @@ export class FakeNodes {
       heartbeat: async ({ originMs }, _, receivedMs) => {
         const report = this.reports.get(id);
         if (!report) throw new Error(`${id} is dead`);
+        this.reported(id);
         return { report, decisions: this.decisions, originMs, receivedMs, sentMs: receivedMs };
       },
       handover: async (body) => {

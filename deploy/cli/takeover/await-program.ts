@@ -1,7 +1,7 @@
 /** Waits after a takeover until the pool's program answers. Its host serves before that, but clients still wait. */
 import { sleep } from "../../../shared/clock.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { brokenProgram } from "../../../shared/wire/program-report.ts";
+import { brokenProgram, failureCount } from "../../../shared/wire/program-report.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
 import {
   findServing,
@@ -36,8 +36,11 @@ export async function awaitProgram(
   const beganMs = clock.monotonicMs();
   let [servedMs, spokeMs, failedMs] = [0, 0, Number.POSITIVE_INFINITY];
   let [said, problem]: [string, string | null] = ["", null];
+  let oldFailures: number | null = null;
   for (;;) {
-    const look = programAt(await link.snapshot(), pool, term);
+    const snapshot = await link.snapshot();
+    const look = programAt(snapshot, pool, term, oldFailures);
+    oldFailures ??= failureCount(poolEntryAt(snapshot, term.owner, pool));
     const waitedMs = clock.monotonicMs() - beganMs;
     if (look.type === "answers") return { waitedMs, failure: null };
     problem = look.problem ?? problem;
@@ -66,11 +69,13 @@ interface Look {
   readonly text: string;
 }
 
-function programAt(snapshot: ClusterSnapshot, pool: PoolId, { owner, epoch }: Term): Look {
+/** @param oldFailures how often the program had failed on that host before. Somebody may have repaired it since. */
+function programAt(snapshot: ClusterSnapshot, pool: PoolId, { owner, epoch }: Term, oldFailures: number | null): Look {
   const serving = findServing(snapshot, pool);
   const entry = serving && poolEntryIn(serving.report, pool);
   const own = poolEntryAt(snapshot, owner, pool);
-  const failed = own?.shortage ?? own?.program?.failed?.reason ?? null;
+  const failure = failureCount(own) === oldFailures ? undefined : own?.program?.failed;
+  const failed = own?.shortage ?? failure?.reason ?? null;
   if (serving === null || entry === null || (entry.fence?.epoch ?? 0) < epoch)
     return { type: "unserved", problem: null, text: "No host serves it now" };
   const { program } = entry;

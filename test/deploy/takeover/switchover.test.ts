@@ -137,6 +137,21 @@ describe("switchover of a pool that runs a server", () => {
     expect(out).toMatch(/host-c +fit .*its program failed 3 times there, last at 1970-01-01/);
   });
 
+  test("blames no failure from before a repair, if the host loses the pool for another reason", async () => {
+    const program = { state: "starts", failed: FAILED } as const;
+    nodes.handedOver = () => {
+      starts({ program });
+      let looks = 0;
+      nodes.reported = (host) => {
+        if (host !== "host-b" || ++looks !== 5) return;
+        nodes.serve("host-c", 3);
+        nodes.follow("host-b", { program });
+      };
+    };
+    const { code, err } = await switchover("--to", "host-b");
+    expect([code, err]).toEqual([69, expect.stringContaining("did not answer. host-c serves it now")]);
+  });
+
   test("waits until the server answers", async () => {
     let answers = false;
     nodes.handedOver = () => {
