@@ -12,6 +12,7 @@ import { nearestPlace, withLongStacks } from "../../shared/runtime/application-p
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
+import { isJobWorker } from "../app/workers/worker-notices.ts";
 import { importModule } from "../app/modules/import-module.ts";
 import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 
@@ -89,6 +90,8 @@ function changedLately(name: string, folder: string, clock: Clock): boolean {
 export function checkApp(name: string, found: unknown): LoadedApp {
   const { default: plugin, schema = [], newestLsn, worker } = (found ?? {}) as Partial<AppModule>;
   if (typeof plugin !== "function") throw invalid(name, NO_PLUGIN);
+  if (isJobWorker(plugin))
+    throw invalid(name, "it is the module of the jobs. Name the application, which has this file as its `worker`");
   // Fastify's other form of a plugin, which calls `done`.
   const register =
     plugin.length > 2 && !types.isAsyncFunction(plugin) ? (promisify(plugin) as LoadedApp["register"]) : plugin;

@@ -182,7 +182,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(
         `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,
         fields,
-        "?",
+        ", or where that function is called?",
       ),
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),

@@ -1,5 +1,6 @@
 /** The application of `--app`: written into a new configuration, and looked for in one that is there. */
 import { existsSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, relative, resolve } from "node:path";
 import { placedCommand, runText, type PlacedCommand } from "../../../shared/config/server-folder.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -36,12 +37,24 @@ export function withApp(template: string, app: string | undefined, file: string)
   return `${template}pools:\n  - { id: main, app: ${JSON.stringify(written)} }\n`;
 }
 
+/** @throws {HotspareError} HS_APP_INVALID for the name of a file without its ending, which hosts would take for a package. */
+export function refuseBareName(app: string | undefined, file: string): void {
+  if (app === undefined || app === "spaces" || isAppPath(app)) return;
+  const ending = [".ts", ".js", ".mjs"].find((one) => existsSync(`${app}${one}`));
+  const folders = createRequire(file).resolve.paths(app) ?? [];
+  if (ending === undefined || folders.some((folder) => existsSync(resolve(folder, app)))) return;
+  throw new HotspareError("HS_APP_INVALID", {
+    app,
+    reason: `there is no such package. Did you mean ./${app}${ending}?`,
+  });
+}
+
 /** @throws {HotspareError} HS_USAGE if no pool of the configuration runs `app`. */
 export function requireApp({ file, pools }: Config, app: string | undefined): void {
   const wanted = app !== undefined && isAppPath(app) ? resolve(app) : app;
   if (wanted === undefined || pools.some((pool) => pool.app === wanted)) return;
   const found = [...new Set(pools.map((pool) => pool.app))].join(", ");
-  const reason = `${file} runs ${found}, not ${wanted}: make a cluster in another folder, or give the application a pool of its own in this file`;
+  const reason = `${file} runs ${found}, not ${wanted}: correct \`app\` there if it is wrong. Otherwise make a cluster in another folder, or give the application a pool of its own in this file`;
   throw new HotspareError("HS_USAGE", { reason });
 }
 

@@ -181,7 +181,7 @@ export class LocalNodes {
       return this.#options.onSummary({ kind: "trouble", text }, node);
     }
     if (this.#options.isWatched && node.kind === "host") {
-      const text = `${node.id} ${how}; it starts again after the next change of the application`;
+      const text = `${node.id} ${how}; it starts again after the next change of the application or its configuration`;
       return this.#options.onSummary({ kind: "trouble", text }, node);
     }
     this.#options.failed(new HotspareError("HS_NODE_ENDED", { node: node.id, reason: `it ${how}`, file: node.log }));

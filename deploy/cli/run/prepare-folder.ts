@@ -16,6 +16,7 @@ import { probeVault } from "../../../shared/vault/probe-vault.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import {
   missingModules,
+  refuseBareName,
   requireApart,
   requireApp,
   requireServer,
@@ -80,6 +81,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   const file = resolve(options.folder, "hotspare.yaml");
   const isNew = !existsSync(file);
   if (isNew) requireApart(options, options.folder);
+  if (isNew) refuseBareName(options.app, file);
   const ports = options.port === undefined ? DEFAULT_PORTS : portBlock(options.port);
   const template = withServer(
     withApp(localClusterText(ports), isNew ? options.app : undefined, file),

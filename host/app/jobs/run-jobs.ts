@@ -7,7 +7,7 @@ import { rest, sleep } from "../../../shared/clock.ts";
 import type { AppWorker, AppWorkerOptions, Query, WorkerPool } from "../app-worker.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import type { Slip } from "../calls/pool-calls.ts";
-import { noteJobs, tellJobFailure, tellUnknownJob } from "../workers/worker-notices.ts";
+import { asJobWorker, noteJobs, tellJobFailure, tellUnknownJob } from "../workers/worker-notices.ts";
 import { checkJobs } from "./check-jobs.ts";
 import { insist, isLost } from "./insist.ts";
 import { failureStack, failureText } from "./failure-text.ts";
@@ -39,10 +39,10 @@ const PAUSE_MS = 200;
 export function runJobs(jobs: Jobs): AppWorker {
   checkJobs(jobs);
   noteJobs("defined");
-  return (options) => {
+  return asJobWorker<AppWorker>((options) => {
     noteJobs("started");
     return new JobRunner(jobs, options).run();
-  };
+  });
 }
 
 /** The code that has failed. */

@@ -83,3 +83,10 @@ export function noteJobs(state: "defined" | "started"): void {
 
 /** Whether this process has called `runJobs`, and never what that returned. */
 export const hasUnstartedJobs = (): boolean => place[JOBS] === "defined";
+
+const JOB_WORKER = Symbol.for("hotspare.job-worker");
+
+/** Marks what `runJobs` returns, which is a function like an application. */
+export const asJobWorker = <Worker extends object>(worker: Worker): Worker =>
+  Object.assign(worker, { [JOB_WORKER]: true });
+export const isJobWorker = (value: object): boolean => JOB_WORKER in value;

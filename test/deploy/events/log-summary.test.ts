@@ -92,7 +92,7 @@ const told: [string, string, string, string][] = [
     "where an `await` is missing, although all went well",
     line({ level: 40, msg: SLIP_WAITED, method: "POST", path: "/", call: "pool.write", place: "/a/app.ts:6:1" }),
     "trouble",
-    "POST /: the answer waited for pool.write. Is an `await` missing at /a/app.ts:6:1?",
+    "POST /: the answer waited for pool.write. Is an `await` missing at /a/app.ts:6:1, or where that function is called?",
   ],
   [
     "where an `await` is missing, although the call had ended",

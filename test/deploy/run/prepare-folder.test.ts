@@ -335,3 +335,17 @@ test("up --watch without an application creates nothing", async () => {
   await expect(prepareFolder({ folder, watch: true }, SILENT)).rejects.toThrow("--watch needs an application");
   expect(existsSync(folder)).toBe(false);
 });
+
+test("up asks whether a name that is no package means a file, and creates nothing", async () => {
+  const folder = newFolder();
+  const before = process.cwd();
+  mkdirSync(dirname(folder), { recursive: true });
+  process.chdir(dirname(folder));
+  try {
+    writeFileSync("shop.ts", "");
+    await expect(prepareFolder({ folder, app: "shop" }, SILENT)).rejects.toThrow("Did you mean ./shop.ts?");
+  } finally {
+    process.chdir(before);
+  }
+  expect(existsSync(folder)).toBe(false);
+});

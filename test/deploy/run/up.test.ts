@@ -271,6 +271,22 @@ test("up --watch leaves the old code serving if the new schema has an error", as
   await until(async () => (await (await fetch(url("/"))).text()) === "two");
 });
 
+test("up --watch starts the changed code as soon as a mistake in the configuration is repaired", async () => {
+  const app = join(base, "app.mjs");
+  const write = (answer: string): void =>
+    writeFileSync(app, `export default async (app) => void app.get("/", async () => "${answer}");\n`);
+  write("one");
+  const up = new Up("--port", String(port), "--app", app, "--watch");
+  await up.ready();
+  const file = join(up.folder, "hotspare.yaml");
+  const good = readFileSync(file, "utf8");
+  writeFileSync(file, `${good}\npark: { wait: 30 }\n`);
+  write("two");
+  await until(() => up.events().some(({ text }) => text?.includes("so the serving host goes on")));
+  writeFileSync(file, good);
+  await until(async () => (await (await fetch(url("/"))).text()) === "two");
+});
+
 test.each([
   ["its folder", "is complete in"],
   ["its folder and the data of its server", "was gone, too, and a host has put back what it had: look at"],

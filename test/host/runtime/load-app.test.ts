@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { loadApp, loadInTime } from "../../../host/runtime/load-app.ts";
+import { runJobs } from "../../../host/app/jobs/run-jobs.ts";
+import { checkApp, loadApp, loadInTime } from "../../../host/runtime/load-app.ts";
 import { root } from "../../source-code.ts";
 import { HandClock } from "../replica/hand-clock.ts";
 
@@ -213,4 +214,9 @@ it("loads a plugin that calls `done`, and passes its error on", async () => {
   const { register } = await loadApp(path, folder);
   await expect(register({} as never, {} as never)).resolves.toBeUndefined();
   await expect(register({} as never, { error: new Error("no") } as never)).rejects.toThrow("no");
+});
+
+it("refuses the module of the jobs in the place of the application", () => {
+  const jobs = { default: runJobs({ mail: { run: () => undefined } }) };
+  expect(() => checkApp("jobs.ts", jobs)).toThrow("it is the module of the jobs");
 });

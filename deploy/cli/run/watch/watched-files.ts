@@ -32,7 +32,7 @@ export function watchedFolders({ file, pools }: Pick<Config, "file" | "pools">):
   return [...new Set(folders)];
 }
 
-/** Calls `changed` with the path of each file that was changed, added or removed. Returns a function that ends it. */
+/** Calls `changed` with the path of each file that was changed, added or removed, the configuration included. Returns a function that ends it. */
 export async function watchFiles(config: Config, changed: (path: string) => void): Promise<() => Promise<void>> {
   const { file, hosts, pools, vault } = config;
   const data = [...hosts.map((host) => host.data), ...pools.map((pool) => pool.data)].filter((place) => place !== null);
@@ -43,7 +43,7 @@ export async function watchFiles(config: Config, changed: (path: string) => void
       .slice(folder.length)
       .split(sep)
       .some((name) => name.startsWith(".") || FOREIGN.has(name));
-  const watchers = watchedFolders(config).map((folder) =>
+  const ofCode = watchedFolders(config).map((folder) =>
     watch(folder, {
       ignoreInitial: true,
       ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path))),
@@ -51,6 +51,7 @@ export async function watchFiles(config: Config, changed: (path: string) => void
       if (CODE.has(extname(path))) changed(path);
     }),
   );
+  const watchers = [...ofCode, watch(file, { ignoreInitial: true }).on("all", () => changed(file))];
   await Promise.all(watchers.map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))));
   return async () => void (await Promise.all(watchers.map((watcher) => watcher.close())));
 }
