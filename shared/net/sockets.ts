@@ -180,5 +180,9 @@ export const stopListening = (server: Server): void => void Server.prototype.clo
 /** A connection to the server at `path`. Either side may close its half of the connection first. */
 export const dialPath = (path: string): Socket => connect({ path, allowHalfOpen: true });
 
-export const portTaken = (address: Address, what: string, cause: Error): HotspareError =>
-  new HotspareError("HS_PORT_TAKEN", { address: formatAddress(address), what, reason: reasonOf(cause) }, { cause });
+export function portTaken(address: Address, what: string, cause: Error): HotspareError {
+  const isForeign = "code" in cause && cause.code === "EADDRNOTAVAIL";
+  const hint = isForeign ? `. This machine does not have ${address.host}: is it the node of another machine?` : "";
+  const reason = `${reasonOf(cause)}${hint}`;
+  return new HotspareError("HS_PORT_TAKEN", { address: formatAddress(address), what, reason }, { cause });
+}

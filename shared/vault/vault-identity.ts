@@ -9,6 +9,7 @@ import { HotspareError } from "../errors.ts";
 import type { VaultId } from "../ids.ts";
 import { keyFileOf } from "./keyed-place.ts";
 import { clusterFileName } from "./layout.ts";
+import { isOnMembers } from "./members-place.ts";
 import type { Vault } from "./vault.ts";
 import { placeLabel } from "./vault-place.ts";
 import { parseJson } from "../versioned-json.ts";
@@ -129,5 +130,9 @@ const encrypted = (directory: string, key: string): HotspareError =>
     reason: `it is encrypted with the key ${key}. Name the file with that key in vault.key`,
   });
 
-const missing = ({ directory }: VaultLocation): HotspareError =>
-  new HotspareError("HS_VAULT_MISSING", { directory: placeLabel(directory) });
+function missing({ directory: place }: VaultLocation): HotspareError {
+  const directory = placeLabel(place);
+  // The usual text speaks of a share.
+  const message = `The ${directory} have no vault. If the cluster is new, run \`hotspare init\`. Otherwise check that their disks are mounted`;
+  return new HotspareError("HS_VAULT_MISSING", { directory }, isOnMembers(place) ? { message } : {});
+}

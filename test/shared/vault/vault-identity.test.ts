@@ -175,3 +175,10 @@ test("the data folder of a server may neither contain that of a host, nor lie in
     expect(check(server)).toThrow(/: it (?:contains|lies in) .* move it into a folder of its own/);
   for (const server of [path.join(base, "data"), path.join(data, "shop"), `${base}-data`]) check(server)();
 });
+
+test("members without a vault are told to run init, and nothing of a share", async () => {
+  const members = { ...place, directory: "members:host-a=127.0.0.1:1?cluster=demo&env=KEY" };
+  await expect(checkVaultIdentity(members, null)).rejects.toThrow(
+    "The members host-a have no vault. If the cluster is new",
+  );
+});
