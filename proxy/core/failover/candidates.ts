@@ -10,6 +10,7 @@
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { isQuarantined as saysQuarantined, ineligibilityOf, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
 import { compareHomes, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
+import { isOnlyStarting } from "../../../shared/wire/vault-outage.ts";
 import { failureCount, hasFailed } from "../../../shared/wire/program-report.ts";
 import type { HostHealth } from "../health/host-health.ts";
 import { poolReportOf } from "./pool-view.ts";
@@ -33,7 +34,7 @@ export interface CandidateRules extends HomeRules {
 export interface Candidates {
   /** Best first. */
   readonly ranked: readonly HostHealth[];
-  /** Number of hosts that only lack write access to the vault. */
+  /** Number of hosts that only lack write access to the vault; 0 if another one has it. */
   readonly withoutVault: number;
   /** When the next recovered host has been healthy for long enough. */
   readonly stableMs: number;
@@ -52,7 +53,10 @@ export function candidates(
   const stableAt = ({ backMs }: HostHealth): number => backMs + settings.stableMs;
   const ranked = writing.filter((health) => stableAt(health) <= nowMs).sort((a, b) => compare(a, b, rules, settings));
   const unstable = writing.map(stableAt).filter((atMs) => atMs > nowMs);
-  return { ranked, withoutVault: eligible.length - writing.length, stableMs: Math.min(...unstable) };
+  // A host that has just started has not tried the vault yet.
+  const away =
+    writing.length > 0 ? [] : eligible.filter(({ report }) => report !== null && !isOnlyStarting(report.body.probe));
+  return { ranked, withoutVault: away.length, stableMs: Math.min(...unstable) };
 }
 
 /** Returns whether the host's last write probe of the vault is recent and successful. */

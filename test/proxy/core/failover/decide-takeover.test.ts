@@ -220,6 +220,17 @@ describe("the proxy does not order", () => {
     expect(world.dead(A).take()).toEqual(["host-c deposes 1"]);
   });
 
+  it("a host that has not tried the vault yet, and does not blame the vault", () => {
+    const starting = { probe: { ok: false, ageMs: 100, latencyMs: 0, untried: true } } as const;
+    const world = new World().atWork();
+    world.nowMs += 1;
+    world
+      .heard(B, report(B, { fence: fence(A, 1) }, starting))
+      .heard(C, report(C, { fence: fence(A, 1) }, starting))
+      .dead(A);
+    expect([world.take(), world.view().state]).toEqual([[], "waiting"]);
+  });
+
   it("any host while none can write to the vault, and shows the pool as vault-unavailable", () => {
     const sick = { probe: { ok: false, ageMs: 6000, latencyMs: 1 } };
     const world = new World().atWork();
