@@ -245,7 +245,7 @@ function poolFindings(
   const ageMs = wallMs - (checkpointMs ?? wallMs);
   if (recordsSince === 0 || ageMs <= 2 * limit) return found;
   const text = `pool ${pool}: the newest checkpoint is ${Math.round(ageMs / 60_000)} min old, with ${recordsSince} records after it`;
-  const mend = `look for "checkpoint failed" in the log of the primary, then run hotspare checkpoint --pool ${pool}`;
+  const mend = `run hotspare checkpoint --pool ${pool}, which says why if it fails. After a takeover or a long stop, the next one may only be late`;
   return [...found, warning(SUBJECT, text, mend)];
 }
 
