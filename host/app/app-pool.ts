@@ -229,11 +229,14 @@ export class AppPool implements Pool {
   }
 
   /** Calls a listener of the application. Its failure must not end the commit that it reports. */
-  #call(event: PoolEvent, listener: () => void): void {
+  #call(event: PoolEvent, listener: () => unknown): void {
+    const failed = (err: unknown): void => this.#log.error({ err, event }, "a listener of the application failed");
     try {
-      listener();
+      const result = listener();
+      // Otherwise each host that takes over would end with the same error.
+      if (result instanceof Promise) result.catch(failed);
     } catch (error) {
-      this.#log.error({ err: error, event }, "a listener of the application failed");
+      failed(error);
     }
   }
 }

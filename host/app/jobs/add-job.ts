@@ -3,6 +3,7 @@ import { parseDuration } from "../../../shared/config/settings/duration.ts";
 import { OF_NOTHING } from "../calls/doubtful-keys.ts";
 import { jsonText } from "../../store/json-text.ts";
 import { reasonOf } from "../../../shared/errors.ts";
+import { nearestPlace, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import type { Query } from "../app-worker.ts";
 import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
@@ -117,8 +118,9 @@ const MAX_WARNED = 100;
 function warnOfKey(name: string, key: string): void {
   if (warned.has(name) || warned.size >= MAX_WARNED) return;
   warned.add(name);
+  const place = withLongStacks(() => nearestPlace(new Error("key")));
   process.emitWarning(
-    `the key ${JSON.stringify(key)} of job ${name} lacks a value, and a second job with it is not added`,
+    `the key ${JSON.stringify(key)} of job ${name} lacks a value${place === null ? "" : ` at ${place}`}, and a second job with it is not added`,
   );
 }
 

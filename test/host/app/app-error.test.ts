@@ -83,3 +83,14 @@ it("the log says that an application without a schema lacks the export, if a tab
   await own.close();
   expect(JSON.stringify(lines)).toContain("no such table: note. The application exports no schema");
 });
+
+it("an async listener that fails is logged, and ends no host", async () => {
+  const access = new FakePoolAccess();
+  // oxlint-disable-next-line typescript/no-misused-promises -- applications fill their caches so
+  const register: App = async (_, { pool }) => void pool.on("change", () => Promise.reject(new Error("no row")));
+  const own = await AppServer.create({ access, app: { name: "test", register, schema: [] }, clock: systemClock, log });
+  access.tell("change");
+  await until(() => JSON.stringify(lines).includes("a listener of the application failed"));
+  await own.close();
+  expect(JSON.stringify(lines)).toContain("no row");
+});

@@ -58,6 +58,8 @@ test.each<readonly [string, unknown, object, string]>([
 test("a key that lacks a value is accepted with one warning", () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
   for (const key of ["mail-7", "mail-undefined", "mail-undefined"]) newJob("mail", null, { key });
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('"mail-undefined" of job mail lacks a value')]]);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringMatching(/"mail-undefined" of job mail lacks a value at .*check-jobs.test.ts:\d/)],
+  ]);
   warn.mockRestore();
 });
