@@ -154,6 +154,7 @@ test("a clock that makes a valid certificate seem invalid is to be set, not the 
     expect(found(reason)?.mend).toMatch(/^set the clock of the machine of host-b/);
   }
   expect(found("certificate has expired")?.mend).toMatch(/^replace the certificate/);
+  expect(found("unsuitable certificate purpose")?.mend).toContain("key usages serverAuth and clientAuth");
   const concern = { reason: "tls.control.cert: the certificate of x is not valid before y", isRejected: true };
   const files = { cert: "node.crt", key: "node.key" };
   const own = diagnose(

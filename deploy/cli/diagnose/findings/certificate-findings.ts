@@ -81,6 +81,11 @@ const CURES: readonly { readonly reason: RegExp; readonly mend: (id: string) => 
       `replace the certificate and key of tls.control on the machine of ${id}: nodes apply them within seconds`,
   },
   {
+    reason: /purpose/i,
+    mend: (id) =>
+      `issue the certificates of this machine and of ${id} with the extended key usages serverAuth and clientAuth`,
+  },
+  {
     reason: /altnames/,
     mend: (id) => `issue a certificate for the machine of ${id} that names this address; see docs/tls.md`,
   },
