@@ -17,7 +17,7 @@ type TriedHost = Pick<HostConfig, "id" | "control" | "advertise">;
 export interface HandshakeTrialsOptions {
   readonly section: HostSection;
   readonly hosts: () => readonly TriedHost[];
-  /** Of that section. */
+  /** They have the certificate of that section. */
   readonly sockets: Pick<Sockets, "dial">;
   readonly clock: Clock;
 }

@@ -42,7 +42,7 @@ export function ineligibilityOf(report: HostReport, { pool, vaultId, hangMs }: E
 export const EXPIRED = "its certificate of tls.data has expired, so proxies get no new connection to it";
 /** The same of a proxy. */
 export const SHUT_OUT = "has expired, so hosts refuse its new connections";
-/** Of a proxy and a host, when the proxy has tried it. */
+/** Follows the names of a proxy and a host whose handshake has failed. */
 export const MISTRUST = "get no new connection, because one rejects the certificate of tls.data of the other";
 const EXPIRED_CONCERN = /^(?:tls\.\w+\.cert, )*tls\.data\.cert[,:].*the certificate of .* expired on /;
 

@@ -35,7 +35,8 @@ const OTHERS_AFTER_MS = 1500;
 /** A host that stops hands its pools over within this time, or not at all. */
 const HANDOVER_MS = 15_000;
 
-const KEPT = "no standby could serve with this code, so the serving host goes on with the code before it";
+const KEPT =
+  "no standby could serve with this code and configuration, so the serving host goes on with the code before it";
 
 export class AppRenewal {
   readonly #options: AppRenewalOptions;
