@@ -245,7 +245,7 @@ describe("the command init", () => {
     expect(await init(app)).toMatchObject({ code: 0 });
     expect(await init("spaces")).toMatchObject({
       code: 64,
-      err: expect.stringMatching(/runs .*app\.ts, not spaces: make a cluster in another folder/),
+      err: expect.stringMatching(/runs .*app\.ts, not spaces: correct `app` there .* make a cluster in another folder/),
     });
   });
 

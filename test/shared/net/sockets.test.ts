@@ -1,4 +1,4 @@
-import { createServer } from "node:net";
+import { createServer } from "node:http";
 import { expect, test } from "vitest";
 import { systemSockets } from "../../../shared/net/sockets.ts";
 

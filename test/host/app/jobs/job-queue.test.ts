@@ -72,6 +72,12 @@ it.each<[string, (db: Db, commit: Commit, lease: Lease) => unknown]>([
   ["undefined as max", (db) => jobQueue.countWaiting(db, "mail", undefined as never)],
 ])("the queue refuses %s, which would match no job", (found, call) => {
   const lease = claimed();
-  write((db, commit) => expect(() => call(db, commit, lease)).toThrow(`jobQueue got ${found}`));
-  expect.assertions(1);
+  const reason = write((db, commit) => {
+    try {
+      return call(db, commit, lease);
+    } catch (error) {
+      return String(error);
+    }
+  });
+  expect(reason).toContain(`jobQueue got ${found}`);
 });

@@ -157,7 +157,7 @@ describe("a worker that ends by itself", () => {
     expect([started.length, restarts]).toEqual([5, 4]);
   });
 
-  it("whose file is missing is reported before it would start, as on a standby", () => {
+  it("is reported as missing before it would start, as on a standby that lacks its file", () => {
     const module = `${import.meta.filename}.missing`;
     expect(workers({ module }).problem).toBe(`the worker ${module} is missing on this machine`);
   });
