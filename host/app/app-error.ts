@@ -56,7 +56,7 @@ export function logLateFailure(payload: unknown, request: FastifyRequest, { raw 
   });
 }
 
-/** A hook for applications without a schema. People see their `create table`, and not that it lacks `export`. */
+/** This hook is for applications without a schema. Their authors see the `create table`, and miss that `export` is absent. */
 export function explainMissingTable(_request: unknown, _reply: unknown, error: unknown, done: () => void): void {
   if (error instanceof Error && /^no such table: \S+$/.test(error.message))
     error.message += ". The application exports no schema. Write `export const schema`";

@@ -48,7 +48,7 @@ export function programRank(report: Reporting | null): number {
  */
 export const hasFailed = (report: Reporting | null): boolean => report?.program?.failed !== undefined;
 
-/** Ranks hosts, the lowest first. Where it fails on all of them each gets its turn, so that one that was repaired is found. */
+/** The host with the fewest failures comes first. So each host gets its turn, also one whose program somebody has repaired. */
 export const failureCount = (report: Reporting | null): number => report?.program?.failed?.times ?? 0;
 
 interface Reporting {

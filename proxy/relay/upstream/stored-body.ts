@@ -65,7 +65,7 @@ export class StoredBody {
     return this.#memoryBytes >= memoryBytes || this.#exceedsMemory;
   }
 
-  /** Whether the disk lags behind. What was dropped is never written. */
+  /** Whether the disk lags behind. A dropped body waits for no write. */
   get isBusy(): boolean {
     return this.#hasDisk && !this.#isDropped && this.#diskBytes - this.#writtenBytes > MAX_UNWRITTEN_BYTES;
   }
