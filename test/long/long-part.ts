@@ -1,6 +1,6 @@
 /** The parts of `npm run test:long`: each is a program with exit code 0 for success. */
 import { globSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { root } from "../source-code.ts";
 import { LONG_TESTS } from "./long-tests.ts";
 
@@ -34,11 +34,18 @@ export function longParts(): readonly LongPart[] {
   );
   const tests = [...files, "test/shared/wire/message-fuzz.test.ts"].map((file): LongPart => {
     const args = [join(root, "test", "run.ts"), "--config", "test/long/vitest.config.ts", file];
-    const name = basename(file, ".test.ts");
+    const name = nameOf(file, files);
     const needs = file.startsWith("test/faults/") ? "root, strace, bindfs, XFS" : (NEEDS[name] ?? "");
     return { name, needs, args: () => args };
   });
   return [...tests, ...SEARCHES];
+}
+
+/** The first file with a name keeps it. A later one gets that of its folder in front. */
+function nameOf(file: string, files: readonly string[]): string {
+  const name = basename(file, ".test.ts");
+  const first = files.find((other) => basename(other) === basename(file)) ?? file;
+  return first === file ? name : `${basename(dirname(file))}-${name}`;
 }
 
 const SEARCHES: readonly LongPart[] = [

@@ -14,15 +14,42 @@ export const LONG_TESTS = {
   ],
   /** Nodes that are started and killed for a single check each. */
   processes: [
-    "test/deploy/{address-helper,containers,systemd}.test.ts",
-    "test/deploy/diagnose/{cures,doctor-cluster,machine-cures}.test.ts",
+    "test/deploy/{containers,systemd}.test.ts",
     "test/deploy/join/joined-host.test.ts",
     "test/deploy/run/up.test.ts",
     "test/examples/counter.test.ts",
-    "test/host/app/jobs/crashing-jobs.test.ts",
     "test/proxy/names.test.ts",
     "test/proxy/relay/tls-crowd.test.ts",
     "test/proxy/workers/lives.test.ts",
+  ],
+  /** The same, but each file takes minutes or needs the whole machine. */
+  accidents: [
+    "test/deploy/address-helper.test.ts",
+    "test/deploy/diagnose/{cures,doctor-cluster,machine-cures}.test.ts",
+    "test/host/app/jobs/crashing-jobs.test.ts",
+  ],
+  /** Tests that need no special program, but ten seconds or more for each file. */
+  slow: [
+    "test/deploy/{alerts,folder-owner}.test.ts",
+    "test/deploy/diagnose/support-command.test.ts",
+    "test/deploy/import-export/reused-keys.test.ts",
+    "test/deploy/join/join.test.ts",
+    "test/deploy/vault/{copy-vault,vault-commands}.test.ts",
+    "test/host/app/files/pool-files.test.ts",
+    "test/host/app/jobs/suspects.test.ts",
+    "test/host/app/workers/app-workers.test.ts",
+    "test/host/core/policy/balance-property.test.ts",
+    "test/host/program/{program-runner,scheduled-requests}.test.ts",
+    "test/host/program/data/large-files.test.ts",
+    "test/host/replica/difference.test.ts",
+    "test/host/spaces/files.test.ts",
+    "test/proxy/admin/page-script.test.ts",
+    "test/proxy/core/addresses/step-holders.test.ts",
+    "test/proxy/notify/notifier.test.ts",
+    "test/shared/runtime/commands/run-command.test.ts",
+    "test/shared/vault/encrypted/encrypted-vault.test.ts",
+    "test/simulation/{determinism,plots}.test.ts",
+    "test/cluster/{hooks,restart}.test.ts",
   ],
   /** Each page in each state, in a browser. */
   pages: ["test/proxy/admin/page-views.test.ts"],
@@ -34,3 +61,6 @@ export const LONG_TESTS = {
   programs: ["test/programs/*.test.ts"],
   benchmarks: ["test/bench/proxy-bench-run.test.ts"],
 } as const;
+
+/** Long tests that may run beside each other. `.ci/run` runs another quarter of them for each commit. */
+export const SLOW_TESTS = [...LONG_TESTS.slow, ...LONG_TESTS.moving, ...LONG_TESTS.processes];

@@ -65,14 +65,4 @@ test.each<[string, Partial<Swarm>, readonly string[]]>([
   expect(missing()).toEqual([]);
 });
 
-test("the same seed gives the same run, to the last event", async () => {
-  // Moves a write-ahead log into its database. It also found a wrong "not applied" for a settled request.
-  for (const seed of [5, 1353]) {
-    const [one, other] = [await simulate({ seed }), await simulate({ seed })];
-    expect(one.failure?.text ?? "").toBe("");
-    expect(one.steps).toBeGreaterThan(1_000);
-    expect(other).toEqual(one);
-  }
-});
-
 const failureOf = async (seed: number): Promise<string> => (await simulate({ seed })).failure?.text ?? "";
