@@ -8,7 +8,7 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { certificatesIn, type TlsMaterial } from "./tls-material.ts";
-import { purposeConcerns, signerConcerns, timeConcerns } from "./tls-concerns.ts";
+import { isBetweenNodes, lacksUsage, purposeConcerns, signerConcerns, timeConcerns } from "./tls-concerns.ts";
 
 /**
  * Returns why others would reject the certificate in `found`, if that of `used` serves better; otherwise `null`.
@@ -30,7 +30,7 @@ export function reasonToKeep(
   const unnamed = lost.map(
     (name) => `tls.${found.section}.cert: the certificate does not name ${name}, at which others connect to this node`,
   );
-  const [rejection] = [...rejections(found, nowMs), ...unnamed];
+  const [rejection] = [...rejections(found, nowMs), ...unnamed, ...lostUsages(found, current, next)];
   if (rejection === undefined) return null;
   if (rejections(used, nowMs).length === 0) return rejection;
   const isOutOfTime = timeConcerns("", next, nowMs).some(({ isRejected }) => isRejected);
@@ -39,6 +39,18 @@ export function reasonToKeep(
 
 const isNamed = (certificate: X509Certificate, name: string): boolean =>
   (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)) !== undefined;
+
+/** The role of the node decides which usage it needs for requests, so each one that it has counts. */
+function lostUsages({ section, ca }: TlsMaterial, current: X509Certificate, next: X509Certificate): readonly string[] {
+  if (!isBetweenNodes(section)) return [];
+  const usages = ca === null ? (["serverAuth"] as const) : (["serverAuth", "clientAuth"] as const);
+  return usages
+    .filter((usage) => lacksUsage(next, usage) && !lacksUsage(current, usage))
+    .map(
+      (usage) =>
+        `tls.${section}.cert: the certificate lacks the extended key usage ${usage}, which the one before it has`,
+    );
+}
 
 function rejections(material: TlsMaterial, nowMs: number): readonly string[] {
   const key = `tls.${material.section}.cert`;

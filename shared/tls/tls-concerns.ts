@@ -43,7 +43,7 @@ export function lifetimeConcerns(name: string, certificate: Lifetime, nowMs: num
 const rejected = (reason: string): TlsConcern => ({ reason, isRejected: true });
 
 /** In these sections the other side is a node with the same CA. */
-const isBetweenNodes = (section: TlsMaterial["section"]): boolean => section === "control" || section === "data";
+export const isBetweenNodes = (section: TlsMaterial["section"]): boolean => section === "control" || section === "data";
 
 export function signerConcerns({
   section,
@@ -57,7 +57,13 @@ export function signerConcerns({
   return signed ? [] : [rejected(`tls.${section}.cert is not signed by tls.${section}.ca: other nodes will reject it`)];
 }
 
-const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+const USAGES = { serverAuth: "1.3.6.1.5.5.7.3.1", clientAuth: "1.3.6.1.5.5.7.3.2" } as const;
+
+export function lacksUsage(certificate: X509Certificate, usage: keyof typeof USAGES): boolean {
+  // Without the extension a certificate serves every purpose.
+  const usages = certificate.keyUsage as readonly string[] | undefined;
+  return usages !== undefined && !usages.includes(USAGES[usage]);
+}
 
 /** Every node also connects to others. The usual profile of a web server does not allow that. */
 export function purposeConcerns({
@@ -65,9 +71,8 @@ export function purposeConcerns({
   cert,
   ca,
 }: Pick<TlsMaterial, "section" | "cert" | "ca">): readonly TlsConcern[] {
-  // Without the extension a certificate serves every purpose.
-  const usages: readonly string[] | undefined = certificatesIn(cert)[0]?.keyUsage;
-  if (section !== "control" || ca === null || usages === undefined || usages.includes(CLIENT_AUTH)) return [];
+  const [own] = certificatesIn(cert);
+  if (section !== "control" || ca === null || own === undefined || !lacksUsage(own, "clientAuth")) return [];
   return [
     rejected(
       "tls.control.cert: the certificate lacks the extended key usage clientAuth, which a node needs beside serverAuth",

@@ -68,3 +68,18 @@ test("a certificate that is only for servers does not replace that of a node, wh
   expect(reasonToKeep(long, web, Date.now())).toMatch(/lacks the extended key usage clientAuth/);
   expect(reasonToKeep({ ...long, section: "public" }, { ...web, section: "public" }, Date.now())).toBeNull();
 });
+
+test.each([
+  ["control", "clientAuth", "serverAuth"],
+  ["data", "clientAuth", "serverAuth"],
+  ["data", "serverAuth", "clientAuth"],
+] as const)(
+  "a renewal for tls.%s with %s alone does not replace a certificate that has %s",
+  async (section, usages, lost) => {
+    const narrow = await readTlsMaterial(section, ours.issue("narrow", { usages }));
+    expect(reasonToKeep({ ...long, section }, narrow, Date.now())).toContain(`lacks the extended key usage ${lost}`);
+    expect(reasonToKeep(narrow, narrow, Date.now())).toBeNull();
+    // The old one has expired, so nothing is lost.
+    expect(reasonToKeep({ ...short, section }, narrow, Date.now() + 10 * DAY_MS)).toBeNull();
+  },
+);
