@@ -1,8 +1,7 @@
 /**
  * Hands a served pool over when this host can do less for it than another one: it has lost its local copy, its disk
- * is nearly full, or its mount of the vault has become read-only. It still answers from its open files, but takes no
- * checkpoint, or soon no writes. While
- * no other host is eligible, it goes on and tries again.
+ * is nearly full, or its mount of the vault is read-only or gone. It still answers from its open files, but takes no
+ * checkpoint, or soon no writes. While no other host is eligible, it goes on and tries again.
  */
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { reasonOf } from "../../shared/errors.ts";
@@ -16,7 +15,7 @@ export interface EvacuationOptions {
   readonly pool: Pick<Replica, "serving" | "copyFault" | "shortage" | "refusal">;
   readonly handover: Pick<Handover, "stepDown" | "inProgress">;
   /** Returns the result of this host's write probe of the vault. */
-  readonly probe: () => Pick<ProbeReport, "isReadOnly" | "reason">;
+  readonly probe: () => Pick<ProbeReport, "isRefused" | "reason">;
   readonly inMaintenance: () => boolean;
   readonly clock: Clock;
   readonly log: Log;
@@ -32,7 +31,7 @@ export class Evacuation {
   #isStopped = false;
   #refusal: string | null = null;
   /** Since when the vault has refused writes of this host alone, as far as it knows. */
-  #readOnlyMs: number | null = null;
+  #refusedMs: number | null = null;
 
   constructor(options: EvacuationOptions) {
     this.#options = options;
@@ -75,15 +74,15 @@ export class Evacuation {
   #reason(): { readonly cause: string; readonly writtenMs?: number; readonly needsRoom?: true } | null {
     const { pool, probe, clock } = this.#options;
     const nowMs = clock.monotonicMs();
-    const { isReadOnly = false, reason } = probe();
+    const { isRefused = false, reason } = probe();
     // If only the journal refuses writes, it does so for every host.
-    const isRefused = isReadOnly && pool.refusal?.code === "HS_VAULT_UNWRITABLE";
-    this.#readOnlyMs = isRefused ? (this.#readOnlyMs ?? nowMs) : null;
+    const isOwnFault = isRefused && pool.refusal?.code === "HS_VAULT_UNWRITABLE";
+    this.#refusedMs = isOwnFault ? (this.#refusedMs ?? nowMs) : null;
     const { copyFault: fault } = pool;
     if (fault !== null) return { cause: `it has lost its copy: ${fault.error.message}` };
     if (pool.shortage !== null) return { cause: pool.shortage, needsRoom: true };
-    if (this.#readOnlyMs === null) return null;
+    if (this.#refusedMs === null) return null;
     // A host that has written since then shows that the vault itself is well. Otherwise reads would end, too.
-    return { cause: `it can only read the vault: ${reason}`, writtenMs: nowMs - this.#readOnlyMs };
+    return { cause: `the vault refuses its writes: ${reason}`, writtenMs: nowMs - this.#refusedMs };
   }
 }

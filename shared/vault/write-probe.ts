@@ -36,8 +36,8 @@ export interface ProbeReport {
   readonly reason: string | null;
   /** Whether it failed because this process no longer trusts a folder after a failed sync; another process could still write there. */
   readonly distrusted: boolean;
-  /** Whether this machine may only read the vault. Such a write fails at once, and is no sign of a slow share. */
-  readonly isReadOnly?: boolean;
+  /** Whether this machine may only read the vault, or has not mounted it. Such a write fails at once, and is no sign of a slow share. */
+  readonly isRefused?: boolean;
   /** Whether the vault is full or read-only, so that this host can still read it. */
   readonly readable?: boolean;
   /** Whether no write has ended yet, neither well nor badly. */
@@ -52,7 +52,7 @@ export class WriteProbe {
   #latencyMs = 0;
   #failure: string | null = "no write has finished yet";
   #distrusted = false;
-  #isReadOnly = false;
+  #isRefused = false;
   #readable = false;
   #untried = true;
   #sinceMs: number | null = null;
@@ -83,7 +83,7 @@ export class WriteProbe {
       latencyMs: this.#latencyMs,
       reason,
       distrusted: this.#distrusted,
-      ...(this.#isReadOnly && { isReadOnly: true }),
+      ...(this.#isRefused && { isRefused: true }),
       ...(this.#readable && !late && { readable: true }),
       ...(this.#untried && { untried: true }),
     };
@@ -107,11 +107,12 @@ export class WriteProbe {
       this.#provenMs = sinceMs;
       this.#failure = this.#latencyMs > timeoutMs ? `a write took ${Math.round(this.#latencyMs)} ms` : null;
       this.#distrusted = false;
-      this.#isReadOnly = false;
+      this.#isRefused = false;
       this.#readable = false;
     } catch (error) {
       this.#distrusted = isUndurable(error);
-      this.#isReadOnly = isHotspareError(error) && error.code === "HS_VAULT_UNWRITABLE";
+      this.#isRefused =
+        isHotspareError(error) && (error.code === "HS_VAULT_UNWRITABLE" || error.code === "HS_VAULT_MISSING");
       this.#readable = isStillReadable(error);
       this.#failure = reasonOf(error);
     } finally {

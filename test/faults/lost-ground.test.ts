@@ -119,27 +119,31 @@ describeWith(["tmpfs"], "a host under whose feet another volume is mounted", () 
   });
 });
 
-describeWith(["tmpfs"], "a primary whose own mount of the vault becomes read-only", () => {
-  test("it hands over long before health.storage, because another host still writes", async () => {
-    const cluster = await FaultedCluster.make({ extra: "health: { storage: 1m }" });
-    const point = join(cluster.nodes.folder, "mounts", "host-a");
-    const mount = await mountBound(cluster.vault, point);
-    onTestFinished(() => mount.end());
-    cluster.mountFor("host-a", point);
-    await cluster.begin();
-    expect(await cluster.nodes.served()).toBe("host-a");
-    const over = await mountBound(cluster.vault, point);
-    onTestFinished(() => over.end());
-    await shellCommand("mount", "-o", "remount,ro,bind", point);
-    const beganMs = performance.now();
-    await cluster.servedByOther("host-a");
-    expect(performance.now() - beganMs).toBeLessThan(30_000);
-    await cluster.progress();
-    expect(cluster.orders).toBe(0);
-    await over.end();
-    await cluster.follow();
-    await cluster.check();
-  });
+describeWith(["tmpfs"], "a primary whose own mount of the vault fails", () => {
+  test.each(["read-only", "unmounted"])(
+    "the mount is %s: it hands over long before health.storage, because another host still writes",
+    async (fault) => {
+      const cluster = await FaultedCluster.make({ extra: "health: { storage: 1m }" });
+      const point = join(cluster.nodes.folder, "mounts", "host-a");
+      const mount = await mountBound(cluster.vault, point);
+      onTestFinished(() => mount.end());
+      cluster.mountFor("host-a", point);
+      await cluster.begin();
+      expect(await cluster.nodes.served()).toBe("host-a");
+      const { orders } = cluster;
+      // The host sees an empty folder in the second case, as it does below a share that is gone.
+      const over = await (fault === "read-only" ? mountBound(cluster.vault, point) : mountMemory(point, "size=1m"));
+      onTestFinished(() => over.end());
+      if (fault === "read-only") await shellCommand("mount", "-o", "remount,ro,bind", point);
+      await cluster.servedByOther("host-a");
+      await cluster.progress();
+      // After health.storage the proxies would have ordered the takeover.
+      expect(cluster.orders).toBe(orders);
+      await over.end();
+      await cluster.follow();
+      await cluster.check();
+    },
+  );
 });
 
 describeWith(["tmpfs"], "a vault that is unmounted under running hosts", () => {

@@ -18,7 +18,7 @@ const pool: {
   shortage: null,
   refusal: null,
 };
-let probe: { isReadOnly: boolean; reason: string | null };
+let probe: { isRefused: boolean; reason: string | null };
 let written: (number | undefined)[];
 let clock: HandClock;
 let causes: string[];
@@ -31,7 +31,7 @@ beforeEach(() => {
   clock = new HandClock();
   [causes, isFit, refusal, inMaintenance] = [[], true, null, false];
   Object.assign(pool, { serving: true, copyFault: null, shortage: null, refusal: null });
-  [probe, written] = [{ isReadOnly: false, reason: null }, []];
+  [probe, written] = [{ isRefused: false, reason: null }, []];
   evacuation = new Evacuation({
     pool,
     handover: {
@@ -98,13 +98,13 @@ test("a primary that has lost its copy keeps the pool during maintenance", async
 
 test("a primary that can only read the vault hands over to a host that has written since then", async () => {
   isFit = false;
-  probe = { isReadOnly: true, reason: "EROFS" };
+  probe = { isRefused: true, reason: "EROFS" };
   await clock.pass(5000);
   // Nobody has noticed it yet.
   expect(causes).toEqual([]);
   pool.refusal = new HotspareError("HS_VAULT_UNWRITABLE", { action: "write to", directory: "/vault", reason: "EROFS" });
   await clock.pass(1500);
-  expect(new Set(causes)).toEqual(new Set(["it can only read the vault: EROFS"]));
+  expect(new Set(causes)).toEqual(new Set(["the vault refuses its writes: EROFS"]));
   expect(written.slice(0, 3)).toEqual([0, 500, 1000]);
 });
 
