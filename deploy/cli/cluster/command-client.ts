@@ -44,6 +44,10 @@ export function clockReason(node: string, refusal: string): string | null {
 
 /** Keeps the code of a host's own error, because the host knows the reason. */
 export function sendError({ id, control }: Pick<HostConfig, "id" | "control">, result: SendFailure): HotspareError {
+  if (result.kind === "rejected" && result.code === "HS_MESSAGE_INVALID" && result.details["field"] === "message") {
+    const message = `The program of ${id} is too old for this command. Upgrade it first`;
+    return new HotspareError(result.code, result.details, { message });
+  }
   if (result.kind === "rejected") {
     const reason = clockReason(id, result.reason);
     return new HotspareError(result.code, reason === null ? result.details : { ...result.details, reason });

@@ -4,9 +4,11 @@ import { unreadableReason } from "../../../host/operations/format-upgrade.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { RECORD_FORMATS } from "../../../shared/formats/journal/record-versions.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { programVersion } from "../../../shared/runtime/program-version.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
+import { releaseOf } from "../../../shared/wire/release-name.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
-import { servingHost, type ClusterClient } from "../cluster/cluster-client.ts";
+import { servingHost, type ClusterClient, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 import type { CommandContext, ConfigOption, JsonOption, PoolOption } from "../terminal/command.ts";
 import { wantedPools } from "./wanted-pools.ts";
@@ -48,7 +50,16 @@ async function run(client: ClusterClient, options: FinishOptions, { print }: Com
     if (!options.json) print(textOf({ pool, host: host.id, ...answer }));
   }
   if (options.json) print(JSON.stringify({ pools: finished }));
+  else for (const line of otherPrograms(await client.snapshot())) print(line);
 }
+
+/** Two releases may share a record version. Nothing then shuts the older one out, and nothing above names it. */
+const otherPrograms = ({ hosts }: ClusterSnapshot): readonly string[] =>
+  hosts.flatMap(({ report }) =>
+    report === null || report.version === programVersion()
+      ? []
+      : [`${report.host} runs Hotspare ${releaseOf(report)}, not ${programVersion()}: see hotspare upgrade check`],
+  );
 
 function textOf({ pool, host, from, to, raised, slot }: Finished): string {
   if (raised) return `pool ${pool} is written in version ${to} from slot ${slot} on, instead of ${from} (by ${host})`;

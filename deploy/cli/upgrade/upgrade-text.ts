@@ -74,8 +74,17 @@ const formatTable = (): string =>
 function stepLines(steps: readonly UpgradeStep[]): string {
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step)}`);
-  return ["one after the other, each when the previous one is healthy again:", ...lines].join("\n");
+  const hasHosts = steps.some((step) => step.type === "update" && step.kind === "host");
+  return [
+    "one after the other, each when the previous one is healthy again:",
+    ...lines,
+    ...(hasHosts ? [SHARED_FILES] : []),
+  ].join("\n");
 }
+
+/** A host loads the files of its threads only when it needs them. */
+const SHARED_FILES =
+  "stop a host before you replace its files, also for a proxy that shares them; update that proxy right after the host";
 
 function stepText(step: UpgradeStep): string {
   switch (step.type) {

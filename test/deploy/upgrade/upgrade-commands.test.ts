@@ -4,6 +4,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import Fastify, { type FastifyInstance } from "fastify";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { sendError } from "../../../deploy/cli/cluster/command-client.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { RECORD_FORMATS, rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
@@ -105,6 +106,7 @@ describe("upgrade check", () => {
     report = { ...report, version: "0.0.1" };
     const { code, out, err } = await run("check");
     expect(out).toContain(`1. ${HOST}: stop it with SIGTERM (hands over main as it stops), then start the new program`);
+    expect(out).toContain("stop a host before you replace its files");
     expect(out).toContain(`- no host could take over pool main from ${HOST}`);
     expect([code, err]).toEqual([69, expect.stringContaining("HS_UPGRADE_WAITS")]);
   });
@@ -148,6 +150,20 @@ describe("upgrade check", () => {
   });
 });
 
+test("a command that an older host does not know names the host's program as the cause", () => {
+  const details = { field: "message", found: "drills", accepted: "heartbeat, promote" };
+  const failure = {
+    type: "failed",
+    kind: "rejected",
+    code: "HS_MESSAGE_INVALID",
+    reason: "",
+    details,
+    proof: "signed",
+  } as const;
+  const error = sendError({ id: HOST, control: { host: "127.0.0.1", port: 1 } }, failure);
+  expect([error.code, error.message]).toEqual(["HS_MESSAGE_INVALID", expect.stringContaining(`${HOST} is too old`)]);
+});
+
 describe("upgrade finish", () => {
   test("tells the primary of each pool, and says what came of it", async () => {
     writeConfig((server.server.address() as AddressInfo).port, ["main", "other"]);
@@ -181,6 +197,15 @@ describe("upgrade finish", () => {
   test("says so if the upgrade is finished already", async () => {
     finish = () => ({ from: 2, to: 2, raised: false, slot: 0 });
     expect((await run("finish")).out).toContain("is already written in version 2");
+  });
+
+  test("names a host whose older program reads the newest records, too", async () => {
+    finish = () => ({ from: 2, to: 2, raised: false, slot: 0 });
+    expect((await run("finish")).out).not.toContain("upgrade check");
+    report = { ...report, version: "0.1.0" };
+    const { code, out } = await run("finish");
+    expect(out).toContain(`${HOST} runs Hotspare 0.1.0 (second), not ${programVersion()}`);
+    expect(code).toBe(0);
   });
 
   test.each([[[]], [["--dry-run"]]])(
