@@ -19,7 +19,7 @@ import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
 import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
-import type { SlipLog } from "./calls/slip-log.ts";
+import { LISTENER_FAILED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
 /** Request hash of a key that is given as text: such a key has only one request. */
@@ -43,7 +43,7 @@ export class AppPool implements Pool {
     this.#access = access;
     this.#watch = watch;
     this.#log = log;
-    this.#files = files === null || watch === null ? files : watchedFiles(files, watch.background);
+    this.#files = files === null || watch === null ? files : watchedFiles(files, watch.background, watch.slips.files);
   }
 
   get id(): string {
@@ -168,6 +168,7 @@ export class AppPool implements Pool {
         },
       });
       scope.observeLsn(written.lsn);
+      if (!written.replayed) this.#watch?.slips.files.written(scope.calls);
       return written;
     } catch (error) {
       scope.writeFailed(error);
@@ -230,7 +231,7 @@ export class AppPool implements Pool {
 
   /** Calls a listener of the application. Its failure must not end the commit that it reports. */
   #call(event: PoolEvent, listener: () => unknown): void {
-    const failed = (err: unknown): void => this.#log.error({ err, event }, "a listener of the application failed");
+    const failed = (err: unknown): void => this.#log.error({ err, event, place: nearestPlace(err) }, LISTENER_FAILED);
     try {
       const result = listener();
       // Otherwise each host that takes over would end with the same error.

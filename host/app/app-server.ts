@@ -225,6 +225,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     logLateFailure(payload, request, reply);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
+    if (scope !== null && reply.statusCode < 400) slips.succeeded(scope.calls, request);
     if (scope === null || (!scope.mustWait && !isHeld(reply))) return done(null, finish());
     // An answer from inside the function of a call must wait for it, whether or not an `await` is there.
     if (!scope.hasThrown && CheckedDbs.present === null) slips.waited(scope.calls.open, request);

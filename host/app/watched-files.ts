@@ -1,15 +1,17 @@
 /** Checks what an application passes to `pool.files`. Node.js runs it without a check of its types. */
 import { Readable } from "node:stream";
 import { HotspareError } from "../../shared/errors.ts";
+import { traceCall } from "../../shared/runtime/application-place.ts";
 import type { Files } from "./files.ts";
 import type { Uploads } from "./uploads.ts";
-import type { PoolCalls } from "./calls/pool-calls.ts";
+import { PoolCalls } from "./calls/pool-calls.ts";
+import type { UnnamedFiles } from "./calls/unnamed-files.ts";
 
 /**
  * A transfer that fails without an `await`, such as that of a client who left, ends no host. No answer waits for it: it may
  * itself wait for the client. No function takes a promise for a value.
  */
-export function watchedFiles(files: Files, calls: PoolCalls): Files {
+export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFiles): Files {
   const checked =
     <Values extends readonly unknown[], Result>(name: string, run: (...values: Values) => Result) =>
     (...values: Values): Result => {
@@ -23,19 +25,27 @@ export function watchedFiles(files: Files, calls: PoolCalls): Files {
   const store = checked("store", async (...[source, options]: Parameters<Files["store"]>) =>
     files.store(streamOf(source), options),
   );
+  const trackedStore: Files["store"] = (...call) => {
+    unnamed.stored(PoolCalls.present, traceCall(trackedStore));
+    return calls.track("pool.files.store", async () => await store(...call));
+  };
   return {
     uploads: {
-      begin: checked("uploads.begin", (...call: Parameters<Uploads["begin"]>) => uploads.begin(...call)),
+      begin: checked("uploads.begin", (...call: Parameters<Uploads["begin"]>) => {
+        unnamed.named();
+        return uploads.begin(...call);
+      }),
       find: checked("uploads.find", (...call: Parameters<Uploads["find"]>) => uploads.find(...call)),
       abandon: checked("uploads.abandon", (...call: Parameters<Uploads["abandon"]>) => uploads.abandon(...call)),
       append: (...call) => calls.track("pool.files.uploads.append", async () => await append(...call)),
     },
-    store: (...call) => calls.track("pool.files.store", async () => await store(...call)),
+    store: trackedStore,
     put: checked("put", (...[db, commit, place, content]: Parameters<Files["put"]>) => {
       if (content === undefined)
         throw misuse("pool.files.put takes four arguments: db, commit, the place and the content");
       const { sha256 }: { readonly sha256?: unknown } = Object(content) as object;
       if (typeof sha256 !== "string") throw misuse("pool.files.put needs what pool.files.store has returned");
+      unnamed.named();
       return files.put(db, commit, place, content);
     }),
     delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) =>

@@ -212,7 +212,9 @@ function refuseSecondStatement(sql: string, compiled: string): void {
   if (sql.length === compiled.length) return;
   const rest = bareSql(sql.slice(compiled.length)).replaceAll(";", "");
   if (rest !== "")
-    throw new HotspareError("HS_WRITE_MISUSE", { reason: "prepare takes one statement; exec takes many" });
+    throw new HotspareError("HS_WRITE_MISUSE", {
+      reason: "prepare takes one statement; exec takes many. In a job, pass each statement as an argument",
+    });
 }
 
 function refusePromise<T>(value: T): T {

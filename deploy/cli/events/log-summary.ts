@@ -5,8 +5,10 @@
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
+  FILE_UNNAMED,
   JOB_DROPPED,
   KEY_DOUBTFUL,
+  LISTENER_FAILED,
   ROWID_STALE,
   SLIP_FAILED,
   SLIP_INSIDE,
@@ -151,6 +153,11 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     "a request failed": (fields) => mistake(`${requestOf(fields)} failed`, fields),
     "a job of the application failed": (fields) => {
       const { job, id, attempt, call } = fields;
+      if (fields["isLate"] === true && typeof call !== "string")
+        return mistake(
+          `job ${text(job)} (${text(id)}) is done and will not run again, but it threw after complete`,
+          fields,
+        );
       if (fields["isLate"] === true)
         return mistake(`job ${text(job)} (${text(id)}) had ended when its call of ${text(call)} failed`, fields);
       const name = `job ${text(job)} (${text(id)}) failed in attempt ${text(attempt)}`;
@@ -189,6 +196,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
+    [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),
+    [LISTENER_FAILED]: (fields) => mistake(`the listener of pool.on("${text(fields["event"])}") failed`, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>

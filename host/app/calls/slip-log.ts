@@ -1,17 +1,20 @@
 /** Tells operators where an application forgot an `await`, or made another mistake that is no error. */
 import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
-import { nearestPlace } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace, placeOfCall } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys } from "./doubtful-keys.ts";
-import type { Slip } from "./pool-calls.ts";
+import type { PoolCalls, Slip } from "./pool-calls.ts";
+import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
+export const LISTENER_FAILED = "a listener of the application failed";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const JOB_DROPPED = "a job of the application was not added";
+export const FILE_UNNAMED = "a stored file of the application will be removed";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
@@ -23,6 +26,7 @@ const MAX_LETTERS = 200;
 
 export class SlipLog {
   readonly keys = new DoubtfulKeys((found) => this.#log.warn(found, KEY_DOUBTFUL));
+  readonly files = new UnnamedFiles();
   readonly #log: Pick<Log, "error" | "warn">;
   readonly #places = new Set<string>();
 
@@ -62,6 +66,15 @@ export class SlipLog {
   nested(place: string | null, request: string | null): void {
     const reason = "the two do not commit together. Pass `db` to the helper";
     if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
+  }
+
+  /** The request is about to be answered with success. */
+  succeeded(calls: PoolCalls, request: FastifyRequest): void {
+    const trace = this.files.find(calls);
+    if (trace === null) return;
+    const place = placeOfCall(trace, null);
+    const reason = "the write of this request has not called pool.files.put(db, commit, place, content)";
+    if (this.#isNew(place, FILE_UNNAMED)) this.#log.warn({ place, reason, ...fieldsOf(request) }, FILE_UNNAMED);
   }
 
   staleRowid(place: string | null): void {

@@ -163,8 +163,9 @@ export class PoolFiles implements Files {
       if (known === null) return [];
       return known.object === null ? listParts(db, sha256, position, PARTS_AT_ONCE) : [known.object];
     });
-    if (parts.length === 0) throw new HotspareError("HS_FILE_EXPIRED", { sha256 });
-    return parts;
+    if (parts.length > 0) return parts;
+    const message = `The pool has no file with the content ${sha256}: it was deleted, or no write has called pool.files.put for it`;
+    throw new HotspareError("HS_FILE_EXPIRED", { sha256 }, { message });
   }
 
   #openSpool(): Spool {

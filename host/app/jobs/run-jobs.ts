@@ -301,7 +301,8 @@ export class JobRunner {
     if (this.#options.signal.aborted) return;
     const text = failureText(error).slice(0, MAX_ERROR_LETTERS);
     const { onFailure = printFailure } = this.#options;
-    onFailure(claim, error, { call: calls.slip?.call ?? null, place: calls.slip?.place ?? calls.placeOf(error) });
+    const place = calls.slip?.place ?? calls.placeOf(error);
+    onFailure(claim, error, { call: calls.slip?.call ?? null, place, ...(isEnded && { isLate: true }) });
     if (isEnded) return;
     const { isLasting, statements } = effectsOf(error);
     const failure = { error: text, retries: isLasting ? 0 : retries, counts: !isLost(error) && !isPoolLate };

@@ -108,7 +108,9 @@ export class WorkerClient implements WorkerPool {
         throw misuse(`statement ${at + 1} is no SQL. ${WITH_VALUES}`);
       if (typeof query === "string") continue;
       if (typeof query === "function")
-        throw misuse("workers and jobs pass statements, and no function: pool.write(null, [sql, value, …])");
+        throw misuse(
+          "workers and jobs pass statements, and no function: complete([sql, value, …]), or pool.write(null, [sql, value, …])",
+        );
       if (Array.isArray(query) && Array.isArray(query[0]))
         throw misuse(`statement ${at + 1} is a list of statements. Pass each as an argument: ...statements`);
       if (!Array.isArray(query) || typeof query[0] !== "string")

@@ -69,6 +69,18 @@ const told: [string, string, string, string][] = [
     "job mail (7) failed in attempt 2 at /a/jobs.ts:6:1: x",
   ],
   [
+    "a job that threw when it was done",
+    line({ level: 50, msg: "a job of the application failed", job: "mail", id: "7", isLate: true, reason: "x" }),
+    "trouble",
+    "job mail (7) is done and will not run again, but it threw after complete: x",
+  ],
+  [
+    "a listener that failed",
+    line({ level: 50, msg: "a listener of the application failed", event: "primary", place: "/a.ts:6:1", reason: "x" }),
+    "trouble",
+    'the listener of pool.on("primary") failed at /a.ts:6:1: x',
+  ],
+  [
     "which job ended its process",
     line({ level: 50, msg: "a job ended the process of its worker", job: "mail", id: "7", reason: "it ended at a" }),
     "trouble",

@@ -69,6 +69,11 @@ export default (async (app, { pool }) => {
     const { value } = await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
     return pool.files.read(value);
   });
+  app.post("/unnamed", async (request) => {
+    const content = await pool.files.store(Readable.from([Buffer.from("unnamed")]));
+    await pool.write(request, add(content.sha256));
+    return await Readable.from(pool.files.read(content)).toArray().catch(String);
+  });
   app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 }, { start: 1 } as never));
   app.get("/rowid", (request) => pool.read(request, (db) => db.prepare("select last_insert_rowid()").all()));
   app.get("/no-folder", (request) => pool.read(request, (db) => pool.files.find(db, { path: "x" } as never)));

@@ -281,6 +281,13 @@ it("a handler sends a file by returning what pool.files.read gives", async () =>
   expect(await (await fetch(`${address}/download`, { method: "POST" })).text()).toBe("bytes");
 });
 
+it("the log names a stored file that no write puts, and no other", async () => {
+  for (const path of ["/download", "/bytes"]) await post(path);
+  expect(await (await fetch(`${address}/unnamed`, { method: "POST" })).text()).toContain("called pool.files.put");
+  await until(() => logged.some(({ path }) => path === "/unnamed"));
+  expect(logged.map(({ place }) => place)).toEqual([expect.stringContaining(placeOf("/unnamed", "files.store"))]);
+});
+
 it("the log says where a bigint in a response comes from", async () => {
   expect((await fetch(`${address}/large`)).status).toBe(500);
   await until(() => logged.some(({ msg }) => msg === "a request failed"));

@@ -84,6 +84,10 @@ export default runJobs({
     retries: 0,
     run: async ({ data, step, complete }) => {
       if (data === "flat") await complete("select ?", 7 as never);
+      if (data === "after") {
+        await complete();
+        throw new Error("too late");
+      }
       if (data === "few") await complete(["select ?, ? -- few", 7]);
       if (data === "promise")
         await complete(["select ?", step("slow", () => new Promise((done) => setTimeout(done, 50))) as never]);

@@ -69,6 +69,13 @@ test("a job that passes wrong values to complete is told so in its own words, wi
   expect(JSON.stringify(errors)).not.toContain("is_owner");
 });
 
+test("a job that throws after complete is done, and the log promises no further attempt", async () => {
+  await add("sloppy", { data: "after" });
+  await until(() => errors.some(({ reason }) => reason === "too late"));
+  expect(errors.find(({ reason }) => reason === "too late")).toMatchObject({ isLate: true, call: null });
+  expect(await jobs()).toMatchObject([{ state: "done", failures: 0 }]);
+});
+
 test("a job ends after the writes that it does not await, and fails with them, but its process goes on", async () => {
   for (const data of ["good", "bad", "step", "late"]) await add("forgetful", { data });
   const [slow] = [await add("slow")];
