@@ -123,6 +123,11 @@ export function requireServer({ file, pools }: Config, { run, data }: ServerOpti
     return found?.command === run && found.folder === process.cwd();
   });
   if (same.some((pool) => data === undefined || pool.data === resolve(data))) return;
+  if (pools.every((pool) => pool.run === null)) {
+    const apps = pools.map(({ app }) => app).join(", ");
+    const reason = `${file} loads ${apps} as an application, and runs no server. For --run make another cluster with --folder`;
+    throw new HotspareError("HS_USAGE", { reason });
+  }
   const [found, wanted] =
     same.length === 0 || data === undefined
       ? [`runs ${pools.map((pool) => pool.run ?? pool.app).join(", ")}`, run]

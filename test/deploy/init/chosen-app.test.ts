@@ -17,3 +17,8 @@ test("a cluster refuses other data for its server, because it would go on with i
     "hotspare.yaml has the data of that server in /srv/shop, not in /srv/other",
   );
 });
+
+test("a cluster that was made with --app says that it runs no server, since both may name the same file", () => {
+  const made = { file: "hotspare.yaml", pools: [{ run: null, app: "/srv/server.js" }] } as unknown as Config;
+  expect(() => requireServer(made, { run: "node server.js" })).toThrow("loads /srv/server.js as an application");
+});
