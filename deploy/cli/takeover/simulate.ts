@@ -5,8 +5,6 @@
 import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
-import type { NodeId } from "../../../shared/ids.ts";
 import { clusterStatus } from "../cluster/cluster-status.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import {
@@ -28,6 +26,8 @@ import { currentConfig } from "../cluster/current-config.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { proxyAddressTexts, forecastText } from "./forecast-text.ts";
 import { forecastLoss, readCluster, type LossForecast } from "./forecast-loss.ts";
+import { forecastDoubts } from "./forecast-doubts.ts";
+import { safeText } from "../terminal/safe-text.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { withClient } from "../cluster/with-client.ts";
 
@@ -56,11 +56,17 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
     pools: all,
     addresses,
     members,
+    doubts,
   } = await ask(config, { killed, host: options.host }, context).finally(() => spinner.end());
   const pools = all.filter(({ pool }) => only === null || pool === only);
   const entries = proxyAddressTexts(config, killed);
-  const texts = [...(members.text === null ? [] : [members.text]), ...entries, ...addresses.map(addressForecastText)];
-  const answer = { killed: [...killed], pools, entries, addresses, members };
+  const texts = [
+    ...(members.text === null ? [] : [members.text]),
+    ...entries,
+    ...addresses.map(addressForecastText),
+    ...doubts.map(safeText),
+  ];
+  const answer = { killed: [...killed], pools, entries, addresses, members, doubts };
   context.print(options.json ? JSON.stringify(answer) : forecastText(pools, texts));
   const unserved = pools.find(({ failsOver, successor }) => failsOver && successor === null);
   if (unserved)
@@ -72,6 +78,7 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
 
 interface Forecasts extends LossForecast {
   readonly addresses: readonly AddressForecast[];
+  readonly doubts: readonly string[];
 }
 
 async function ask(
@@ -80,27 +87,21 @@ async function ask(
   context: CommandContext,
 ): Promise<Forecasts> {
   return await withClient(config, context, async (client) => {
-    const cluster = await readCluster(client, await client.snapshot(), { host, context });
+    const { sockets } = await openCommandNetworks(config, ["admin", "control"], context, {
+      onUnusable: () => undefined,
+    });
+    const [cluster, status] = await Promise.all([
+      client.snapshot().then((snapshot) => readCluster(client, snapshot, { host, context })),
+      clusterStatus(config, { sockets, clock: context.clock }),
+    ]);
     const left = [...cluster.livingProxies].filter((id) => !killed.has(id));
     const kept = withoutOffline(left, cluster.snapshot.decisions);
     return {
       ...forecastLoss(cluster, killed),
-      addresses: await forecastAddresses(config, kept, context),
+      addresses: addressForecast(status.addresses, kept, shutOutProxies(status, config.tls)),
+      doubts: forecastDoubts(status, killed),
     };
   });
-}
-
-/** Only proxies know them. */
-async function forecastAddresses(
-  config: Config,
-  living: readonly NodeId[],
-  context: CommandContext,
-): Promise<Forecasts["addresses"]> {
-  if (floatingAddresses(config).length === 0) return [];
-  const { sockets } = await openCommandNetworks(config, ["admin", "control"], context);
-  const { clock } = context;
-  const status = await clusterStatus(config, { sockets, clock });
-  return addressForecast(status.addresses, living, shutOutProxies(status, config.tls));
 }
 
 /** @throws {HotspareError} HS_USAGE for a node that is not in the configuration. */

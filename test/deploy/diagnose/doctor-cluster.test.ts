@@ -54,7 +54,10 @@ test("the doctor finds nothing wrong with a healthy cluster", async () => {
 test("the forecast names the host that then takes over, and events tell of it", async () => {
   const [before, after] = (await nodes.primary()) === "host-a" ? ["host-a", "host-b"] : ["host-b", "host-a"];
   const said = await run(nodes.config, "simulate", "--kill", before, "--json");
-  expect([said.code, JSON.parse(said.out)]).toMatchObject([0, { pools: [{ primary: before, successor: after }] }]);
+  expect([said.code, JSON.parse(said.out)]).toMatchObject([
+    0,
+    { pools: [{ primary: before, successor: after }], doubts: [] },
+  ]);
   expect(await run(nodes.config, "simulate", "--kill", "host-a,host-b")).toMatchObject({ code: 69 });
   for (const wrong of [["host-x"], [before, "--host", "host-x"]])
     expect(await run(nodes.config, "simulate", "--kill", ...wrong)).toMatchObject({ code: 64 });
