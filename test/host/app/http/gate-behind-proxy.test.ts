@@ -1,6 +1,8 @@
 /** A host with executors behind a proxy: clients see one host, even if an executor crashes. */
 import { afterEach, expect, it } from "vitest";
+import type { Clock } from "../../../../shared/clock.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
+import { LateClock } from "../../../late-clock.ts";
 import { startLonePlane, type LonePlane } from "../../../proxy/relay/lone-plane.ts";
 import { poolConfig } from "../../../proxy/relay/plane.ts";
 import { codeOf, send } from "../../../proxy/relay/raw-client.ts";
@@ -17,24 +19,27 @@ afterEach(async () => {
   await gated.stop();
 });
 
-async function start(): Promise<void> {
+async function start(clock?: Clock): Promise<void> {
   gated = await Gated.start(["here"]);
   // Requests wait here for threads to start, which takes long on a busy machine.
   const park = { requests: 100, bytes: 1 << 20, waitMs: LIMIT_MS };
   const pools = POOLS.map((id) =>
     poolConfig({ id: parsePoolId(id), routes: [{ host: `${id}.test`, path: "/" }], park }),
   );
-  lone = await startLonePlane(gated.address, pools);
+  lone = await startLonePlane(gated.address, pools, clock);
 }
 
 const ask = (pool: string, path = "/who") => send(lone.address, { path, headers: { host: `${pool}.test` } });
 
 it("the proxy reaches each pool of a host at the first attempt, one by one and at once", async () => {
-  await start();
+  // A proxy also reports a host whose answer is 50 ms late, which says nothing of attempts. Its timers wait meanwhile.
+  let holds = true;
+  await start(new LateClock((delayMs) => holds && delayMs > 0));
   await gated.thread("one", ["executor-1", "executor-2"]);
   const pools = Array.from({ length: 10 }, () => POOLS).flat();
   for (const pool of pools) expect((await ask(pool)).body).toBe(pool);
   expect((await Promise.all(pools.map((pool) => ask(pool)))).map(({ body }) => body)).toEqual(pools);
+  holds = false;
   expect(lone.troubles()).toBe(0);
 });
 
