@@ -1,6 +1,7 @@
 /**
  * Finds statements of `newJob` that an application drops, because it takes the function for `addJob`. Their jobs would never
- * exist. This is only a warning: a program may make a statement, and then decide against it.
+ * exist. This is only a warning: a program may make a statement, and then decide against it. Also finds other
+ * statements that a job returns in place of passing them to `complete`.
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 
@@ -8,6 +9,8 @@ export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
   readonly reason: string;
+  /** The dropped statement adds no job, but changes rows. */
+  readonly isChange?: true;
 }
 
 interface Watch {
@@ -68,4 +71,17 @@ export function watchStatement(statement: readonly unknown[], name: string, { ca
 /** Call it in a job whose function has returned. */
 export function findDroppedJobs(job: Maker["job"]): void {
   for (const check of (job === null ? undefined : shared[KEY]?.checks.get(job)) ?? []) check();
+}
+
+const CHANGE = /^\s*(?:insert|replace|update|delete)\s/i;
+
+/** Call it for a job that has returned `result` without a call of `complete`. */
+export function findReturnedStatement(name: string, result: unknown): void {
+  const watch = shared[KEY];
+  if (watch === undefined || !Array.isArray(result)) return;
+  // The SQL of `newJob` is a getter, and has its own warning.
+  const sql: unknown = Object.getOwnPropertyDescriptor(result, 0)?.value;
+  if (typeof sql !== "string" || !CHANGE.test(sql) || watch.places.has(name) || watch.places.size >= MAX_PLACES) return;
+  watch.places.add(name);
+  watch.tell({ place: null, reason: `job ${name} has returned it. Pass it to complete`, isChange: true });
 }

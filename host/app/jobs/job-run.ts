@@ -6,7 +6,7 @@ import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { currentJob, runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
-import { findDroppedJobs } from "../calls/dropped-jobs.ts";
+import { findDroppedJobs, findReturnedStatement } from "../calls/dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -134,8 +134,9 @@ export class JobRun {
     };
     try {
       const work = async (): Promise<void> => {
-        await run(job);
+        const result: unknown = await run(job);
         findDroppedJobs(currentJob());
+        if (this.#end === null) findReturnedStatement(name, result);
       };
       await Promise.race([runAsJob(this.claim, work), stopped]);
       await Promise.race([this.calls.over(), stopped]);

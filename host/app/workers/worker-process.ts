@@ -168,7 +168,12 @@ const NOTICE = new MessageSchema(
     Type.Object({ type: Type.Literal("missing"), place: textOrNull, statement: Type.String(), reason: Type.String() }),
     Type.Object({ type: Type.Literal("idle"), module: Type.String() }),
     Type.Object({ type: Type.Literal("key"), place: textOrNull, reason: Type.String() }),
-    Type.Object({ type: Type.Literal("dropped"), place: textOrNull, reason: Type.String() }),
+    Type.Object({
+      type: Type.Literal("dropped"),
+      place: textOrNull,
+      reason: Type.String(),
+      isChange: Type.Optional(Type.Literal(true)),
+    }),
   ]),
 );
 

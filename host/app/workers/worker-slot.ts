@@ -8,7 +8,7 @@ import type { Log } from "../../../shared/log.ts";
 import { ThreadResponder } from "../../../shared/runtime/thread-requests.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import type { LastEnd } from "../app-worker.ts";
-import { JOB_DROPPED, KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
+import { CHANGE_DROPPED, JOB_DROPPED, KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
 import { lostOf } from "../jobs/tables/job-statements.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import type { CurrentJob } from "./current-job.ts";
@@ -151,7 +151,11 @@ export class AppWorkerSlot {
       return this.#log.warn({ place, statement, reason }, VALUES_MISSING);
     }
     if (notice.type === "key") return this.#log.warn({ place: notice.place, reason: notice.reason }, KEY_DOUBTFUL);
-    if (notice.type === "dropped") return this.#log.warn({ place: notice.place, reason: notice.reason }, JOB_DROPPED);
+    if (notice.type === "dropped")
+      return this.#log.warn(
+        { place: notice.place, reason: notice.reason },
+        notice.isChange ? CHANGE_DROPPED : JOB_DROPPED,
+      );
     if (notice.type === "idle") {
       const reason = `${notice.module} has returned without starting its jobs. Write: export default runJobs({ … })`;
       return this.#log.warn({ reason }, "no job runs");

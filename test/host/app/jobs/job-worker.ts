@@ -80,6 +80,7 @@ export default runJobs({
   /** Does not wait for its end, which fails. */
   hasty: { run: ({ complete }) => void complete("insert into nowhere values (1)"), retries: 0 },
   /** Passes values to `complete` in the wrong way that its data names. */
+  returning: { run: () => ["delete from nowhere where id = ?", 7] as never },
   sloppy: {
     retries: 0,
     run: async ({ data, step, complete }) => {

@@ -76,6 +76,14 @@ test("a job that throws after complete is done, and the log promises no further 
   expect(await jobs()).toMatchObject([{ state: "done", failures: 0 }]);
 });
 
+test("a job that returns its statement in place of passing it to complete is named once", async () => {
+  await add("returning", { count: 2 });
+  await ended();
+  const named = (): readonly unknown[] => errors.filter(({ reason }) => String(reason).includes("job returning has"));
+  await until(() => named().length > 0);
+  expect(named()).toMatchObject([{ msg: "a statement of the application has not run" }]);
+});
+
 test("a job ends after the writes that it does not await, and fails with them, but its process goes on", async () => {
   for (const data of ["good", "bad", "step", "late"]) await add("forgetful", { data });
   const [slow] = [await add("slow")];
