@@ -46,7 +46,7 @@ export function asideData({ data, aside, changed }: AsideData): string {
     databases.length === 0 ? `cp -r ${aside}/. ${data}` : `tar -C ${aside}${except} -cf - . | tar -C ${data} -xf -`;
   const commands = names.length === databases.length ? restore : [...restore, copy];
   const run = commands.map((command) => `\`${command}\``).join(" and ");
-  const way = `A chown alone counts as a change, too. To replace the pool's data by these files, run ${run}. That drops every write that they lack`;
+  const way = `A chown alone counts as a change, too. To replace the pool's data by these files, run ${run}. That drops every write that they lack. If the program does not answer, stop the cluster first`;
   const [first = ""] = changed;
   const what = changed.length === 1 ? join(data, first) : `${changed.length} files in ${data}, such as ${first},`;
   return `somebody has changed ${what} while the program did not run. After a crash, a restart of the machine or a takeover the folder may lack acknowledged writes, so the pool continues with its own data. The changed files are in ${aside}. ${way}`;
@@ -57,6 +57,18 @@ export function refusedData({ data, aside, changed }: AsideData, reason: string)
   const names = changed.join(", ");
   return `the pool cannot take ${names} in ${data} as somebody has left it: ${reason}. It continues with its own data, and what was there is in ${aside} now`;
 }
+
+/** Files that have changed while the program failed to start. */
+export function unsavedData(data: string, names: readonly string[], kept: string): string {
+  const [first = ""] = names;
+  const what =
+    names.length === 1 ? `${join(data, first)} has` : `${names.length} files in ${data}, such as ${first}, have`;
+  return `${what} changed while the program failed to start. Each start begins with the data of the pool, so only ${kept} keeps the change. If it is yours, stop the cluster, copy it back, and start the cluster`;
+}
+
+/** @param kept where the file is now, with those that came with it. */
+export const unreadableData = (data: string, name: string, kept: string): string =>
+  `somebody has put ${name} into ${data}, but this host may not read it. It has moved that file to ${kept}, with those that came at the same time. Run \`chown -R --reference=${data} ${kept}\`, and then move them back`;
 
 /** Files that were in a folder before the pool came there. */
 export const foreignData = (data: string, aside: string): string =>

@@ -264,7 +264,7 @@ export class ProgramRunner implements PrimaryTask {
     const broken = awaited<string>();
     const epoch = access.fence?.epoch ?? 0;
     const { process: program, folder, health, mark, startMs } = await this.#start();
-    let hasEnded = false;
+    let [hasEnded, hasAnswered] = [false, false];
     void program.ended.then(() => (hasEnded = true));
     const over = new AbortController();
     const replaced = new ReplacedBlocks(access, clock, over.signal);
@@ -309,6 +309,7 @@ export class ProgramRunner implements PrimaryTask {
       // At once: a request that is sent again must find the next program.
       const scan = (): Promise<void> => look().catch((error: unknown) => (broken.reject(error), Promise.reject(error)));
       if (startMs === null) await this.#ready(program, health);
+      hasAnswered = true;
       const requests = new Set<Promise<unknown>>();
       void diagnoseProgram({ pool: access.id, program, folder, requests, health, clock }, over.signal);
       await scan();
@@ -335,7 +336,7 @@ export class ProgramRunner implements PrimaryTask {
       if (this.#program?.gate === gate) [this.#program, this.#awaited] = [null, awaited()];
       await Promise.all([program.stop(), gate.close(new HotspareError("HS_NOT_APPLIED", {}))]);
       if (isLost) isLost = !(await publishReplaced(folder, health, { ...this.#options, published: this.#published }));
-      reportFolder(folder, { access, published: this.#published, health, deleted, isLost });
+      reportFolder(folder, { access, published: this.#published, health, deleted, isLost, hasAnswered });
       folder.close();
       this.#left.leave(epoch);
     }

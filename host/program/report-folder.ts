@@ -1,23 +1,32 @@
 /** Says what people have done to the folder of a program while the program used it. Call it when the program has ended. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { reasonOf } from "../../shared/errors.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
-import { deletedData, keptData } from "./data-news.ts";
+import { deletedData, keptData, unreadableData, unsavedData } from "./data-news.ts";
 import type { DeletedFiles } from "./data/deleted-files.ts";
+import { allFiles, isDenied, unseenFiles } from "./data/unseen-files.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
 
 export interface FolderNews {
   readonly access: Pick<PoolAccess, "id">;
-  readonly published: Pick<PublishedFolder, "save">;
-  readonly health: Pick<ProgramHealth, "putsBack">;
+  readonly published: Pick<PublishedFolder, "save" | "saveCopies" | "version">;
+  readonly health: Pick<ProgramHealth, "putsBack" | "noticed">;
   readonly deleted: DeletedFiles;
   /** Whether somebody has deleted or replaced a database that the program had open. */
   readonly isLost: boolean;
+  readonly hasAnswered: boolean;
 }
 
-export function reportFolder(folder: ProgramFolder, { access, published, health, deleted, isLost }: FolderNews): void {
+export function reportFolder(folder: ProgramFolder, news: FolderNews): void {
+  const { access, published, health, deleted, isLost } = news;
+  try {
+    saveUnseen(folder, news);
+  } catch (error) {
+    health.noticed(`the host cannot keep the files in ${folder.path} that the pool does not have: ${reasonOf(error)}`);
+  }
   if (folder.overwritten !== null) {
     const moved = published.save(folder.path, folder.foreign);
     health.putsBack(keptData(join(folder.path, folder.overwritten), moved));
@@ -26,4 +35,16 @@ export function reportFolder(folder: ProgramFolder, { access, published, health,
   const lost = isLost && folder.lost !== null ? join(folder.path, folder.lost) : null;
   const gone = folder.isGone ? folder.path : lost !== null && !existsSync(lost) ? lost : null;
   if (gone !== null) health.putsBack(deletedData(gone, access, deleted.recent));
+}
+
+/** The pool cannot take a file that this host may not read, and takes none before the program has answered. */
+function saveUnseen(folder: ProgramFolder, { published, health, hasAnswered }: FolderNews): void {
+  const { path, isPublished } = folder;
+  const unseen = unseenFiles(folder);
+  const denied = unseen.find((name) => isDenied(join(path, name)));
+  if (denied !== undefined) return health.noticed(unreadableData(path, denied, published.save(path, unseen) ?? path));
+  if (hasAnswered) return;
+  // The pool was about to take the whole folder. Only if it has no data yet does the next start leave that as it is.
+  const names = isPublished ? unseen : published.version > 0 ? allFiles(path) : [];
+  if (names.length > 0) health.noticed(unsavedData(path, names, published.saveCopies(path, names)));
 }

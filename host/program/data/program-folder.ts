@@ -37,7 +37,7 @@ export interface Database {
 /** Fewer files that vanish at once are the work of the program. */
 const MANY_FILES = 3;
 /** Files that SQLite keeps beside a database. */
-const BESIDE = /-(wal|shm|journal)$/;
+export const BESIDE = /-(wal|shm|journal)$/;
 
 export class ProgramFolder {
   readonly path: string;

@@ -45,6 +45,8 @@ export class PublishedFolder {
   readonly #aside: string;
   /** What people have put into the folder of the program, such as its data before the pool. Nobody deletes it. */
   readonly #before: string;
+  /** What had changed during failed starts of the program. */
+  readonly #unsaved: string;
   /** Names the folders that have had the data of the pool, one in each line. */
   readonly #own: string;
   readonly #holds: string;
@@ -61,6 +63,7 @@ export class PublishedFolder {
     this.#path = join(folder, "published");
     this.#aside = join(folder, "aside");
     this.#before = join(folder, "before");
+    this.#unsaved = join(folder, "unsaved");
     this.#own = join(folder, OWN);
     this.#holds = join(folder, HOLDS);
     this.#copied = join(folder, "copied");
@@ -248,6 +251,18 @@ export class PublishedFolder {
       move(join(data, name), join(to, name));
     }
     return to;
+  }
+
+  /**
+   * Like `save`, but the files stay, and each replaces the last copy of its name: a program that fails may write one at each
+   * start. Returns the folder of the copies.
+   */
+  saveCopies(data: string, names: readonly string[]): string {
+    // SQLite would apply the log of an earlier copy to this one.
+    for (const name of names)
+      for (const end of ["", "-wal", "-journal"]) rmSync(join(this.#unsaved, `${name}${end}`), { force: true });
+    for (const name of names) cpSync(join(data, name), join(this.#unsaved, name), { verbatimSymlinks: true });
+    return this.#unsaved;
   }
 
   #clear(data: string, changed: readonly string[]): string | null {

@@ -1,0 +1,88 @@
+/** Files that a person puts into the folder of a server, and that the pool cannot take. */
+import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { DeletedFiles } from "../../../host/program/data/deleted-files.ts";
+import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
+import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
+import { reportFolder } from "../../../host/program/report-folder.ts";
+import { parsePoolId } from "../../../shared/ids.ts";
+import { systemClock } from "../../../shared/system-clock.ts";
+import { NO_LARGE_FILES } from "./no-large-files.ts";
+
+const USER = 1234;
+
+/** Root may read everything. */
+function asUser(run: (root: string) => void): void {
+  const root = mkdtempSync(join(tmpdir(), "hs-denied-"));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  if (process.geteuid?.() !== 0) return run(root);
+  chownSync(root, USER, USER);
+  process.seteuid?.(USER);
+  try {
+    run(root);
+  } finally {
+    process.seteuid?.(0);
+  }
+}
+
+test.each([
+  ["a host keeps such a file and its neighbours through later starts, and says where", 0o000, ["key.pem", "logo.png"]],
+  ["a host keeps nothing if it may read all files", 0o600, null],
+])("%s", (_, mode, expected) =>
+  asUser((root) => {
+    const [data, own] = [join(root, "data"), join(root, "host")];
+    mkdirSync(data);
+    writeFileSync(join(data, "old.txt"), "published");
+    const published = new PublishedFolder(own, { files: NO_LARGE_FILES, folders: [] });
+    published.own(data);
+    const folder = new ProgramFolder(data, true);
+    writeFileSync(join(data, "logo.png"), "logo");
+    writeFileSync(join(data, "key.pem"), "key", { mode });
+    const notices: string[] = [];
+    const health = { noticed: (text: string) => void notices.push(text), putsBack: () => undefined };
+    const deleted = new DeletedFiles(systemClock);
+    reportFolder(folder, {
+      access: { id: parsePoolId("main") },
+      published,
+      health,
+      deleted,
+      isLost: false,
+      hasAnswered: true,
+    });
+    for (const text of ["first", "second"]) {
+      writeFileSync(published.locate("old.txt"), text);
+      published.moveTo(data);
+    }
+    const before = join(own, "before");
+    expect(readdirSync(own).includes("before") ? readdirSync(before).toSorted() : null).toEqual(expected);
+    expect(notices).toEqual(expected === null ? [] : [expect.stringMatching(`put key.pem into .* to ${before},`)]);
+    expect(readFileSync(join(data, "old.txt"), "utf8")).toBe("second");
+  }),
+);
+
+test("a host keeps what changes while the program fails to start, however often it fails", () =>
+  asUser((root) => {
+    const [data, own] = [join(root, "data"), join(root, "host")];
+    const published = new PublishedFolder(own, { files: NO_LARGE_FILES, folders: [] });
+    const notices: string[] = [];
+    const health = { noticed: (text: string) => void notices.push(text), putsBack: () => undefined };
+    const news = { access: { id: parsePoolId("main") }, published, health, deleted: new DeletedFiles(systemClock) };
+    const fail = (files: Readonly<Record<string, string>>): void => {
+      for (const name of ["config.json", "other.txt"]) writeFileSync(published.locate(name), "of the pool");
+      published.moveTo(data);
+      const folder = new ProgramFolder(data, true);
+      for (const [name, text] of Object.entries(files)) writeFileSync(join(data, name), text);
+      reportFolder(folder, { ...news, isLost: false, hasAnswered: false });
+    };
+    fail({});
+    expect(notices).toEqual([]);
+    fail({ "config.json": "corrected", "server.log": "first" });
+    fail({ "server.log": "second" });
+    fail({});
+    const kept = join(own, "unsaved");
+    const found = readdirSync(kept).map((name) => [name, readFileSync(join(kept, name), "utf8")]);
+    expect(Object.fromEntries(found)).toEqual({ "config.json": "corrected", "server.log": "second" });
+    expect(notices).toEqual([expect.stringContaining("2 files in"), expect.stringContaining(`only ${kept} keeps`)]);
+  }));
