@@ -149,9 +149,15 @@ export class RoleHooks {
   }
 
   #notify(role: NotifiedRole, cause: string): void {
+    // A primary that is taken offline goes there in one step. A hook for `fenced` must hear of each end of a term.
+    if (this.#lastNotified === "primary" && role !== "fenced") this.#queue("fenced", cause);
+    this.#queue(role, cause);
+    this.#lastNotified = role;
+  }
+
+  #queue(role: NotifiedRole, cause: string): void {
     const by = role === "primary" ? (this.#order?.by ?? "") : "";
     const event = this.#event(role, { cause, by, successor: role === "primary" ? null : this.#successor() });
-    this.#lastNotified = role;
     if (this.#options.rests()) return;
     for (const { hook, queue } of this.#queues) if (hook.on.includes(role)) queue.add(event);
   }

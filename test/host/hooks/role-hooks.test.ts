@@ -151,6 +151,20 @@ describe("hooks after a change of role", () => {
     expect(back).toMatchObject({ event: "standby", previous: null, epoch: 1 });
   });
 
+  it("hear of the end of its term when an operator takes a primary offline", async () => {
+    const a = await start("host-a", [EVERY], true);
+    const b = await cluster.start("host-b");
+    await until(() => a.serving && b.fence !== null);
+    a.setOffline("taken offline by ann");
+    await cluster.promote(b);
+    await until(() => eventsOf("host-a").includes("offline"));
+    expect(told.slice(1)).toMatchObject([
+      { event: "primary" },
+      { event: "fenced", previous: "host-a", cause: "taken offline by ann" },
+      { event: "offline", previous: "host-a" },
+    ]);
+  });
+
   it("are called when a stopping primary ends its term", async () => {
     const a = await start("host-a", [EVERY], true);
     await until(() => a.serving);
