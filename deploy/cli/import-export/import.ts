@@ -12,7 +12,7 @@ import { checkDataFolder } from "../../../shared/vault/data-folder.ts";
 import { loadApp } from "../../../host/runtime/load-app.ts";
 import type { LoadedApp } from "../../../host/app/app.ts";
 import { entriesFor, type SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
-import { foldName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { foldName, withoutComments } from "../../../host/store/sqlite/sql-tokens.ts";
 import { lockDataFolder } from "../../../host/platform/data-lock.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
@@ -32,6 +32,7 @@ import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
 import { SourceFile } from "./source-file.ts";
 import { findProblems, suggestSchema, type SchemaProblem, type SuggestedEntry } from "./suggest-schema.ts";
+import { voidEntries } from "./void-entries.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { vaultPlace, withVault } from "../vault-reader/open-vault.ts";
 
@@ -93,7 +94,10 @@ async function run(file: string, options: ImportOptions, context: CommandContext
   } catch (error) {
     // They may explain a refusal. If the import succeeds, the application has mended them.
     const isRefused = isHotspareError(error) && ["HS_IMPORT_REFUSED", "HS_SCHEMA_REFUSED"].includes(error.code);
-    if (isRefused && !options.json) for (const line of problems.flatMap(problemLines)) context.warn(line);
+    const lines = isRefused && !options.json ? problems.flatMap(problemLines) : [];
+    if (lines.length > 0)
+      context.warn("The file's own schema has these problems, which your application may have mended:");
+    for (const line of lines) context.warn(line);
     throw error;
   } finally {
     source.close();
@@ -184,7 +188,7 @@ function printSchema(file: string, options: ImportOptions, { print, warn }: Comm
 
 const problemLines = ({ type, name, reason, suggestion }: SchemaProblem): readonly string[] => [
   `${type} ${name}: ${reason}`,
-  ...(suggestion === null ? [] : [`  instead: ${suggestion}`]),
+  ...(suggestion === null ? [] : [`  instead: ${withoutComments(suggestion)}`]),
 ];
 
 const WITHOUT_FILES =
@@ -197,6 +201,8 @@ function tell(
 ): void {
   const { pool, host } = place;
   if (tables.some(({ name, rows }) => name === "file_contents" && rows > 0)) context.warn(WITHOUT_FILES);
+  const names = tables.map(({ name }) => name);
+  if (!options.json) for (const warning of voidEntries(place.app.schema, names)) context.warn(warning);
   const counted = tables.map(({ name, rows, hash }) => ({ name, rows, hash }));
   if (options.json) {
     return context.print(JSON.stringify({ pool: pool.id, host: host.id, tables: counted, absent, records, published }));

@@ -57,3 +57,18 @@ it("import suggests an integer for a key of the type SERIAL, and says how its ro
   makeFile(pool.path("numbered.db"), `${rows}; ${cure}`);
   expect((await importFile("numbered.db")).code).toBe(0);
 });
+
+it("import names the entries that change rows which the file replaces, and no trigger", async () => {
+  makeFile(pool.path("shop.db"), "create table item (id integer primary key, price); insert into item values (1, 2)");
+  makeApp(pool.path("app.mjs"), [
+    {
+      id: "item",
+      sql: "create table item (id integer primary key, price); create table role (id integer primary key)",
+    },
+    { id: "sum", sql: "create trigger t after insert on item begin select 1; delete from item where price < 0; end" },
+    { id: "roles", sql: "insert into role values (1)" },
+    { id: "cents", sql: '-- in cents\nupdate "Item" set price = price * 100' },
+  ]);
+  const { code, err } = await importFile("shop.db");
+  expect([code, err.split("\n")]).toEqual([0, [expect.stringContaining("entry cents changes rows of item")]]);
+});
