@@ -29,8 +29,13 @@ export const vaultRemark = (probe: ProbedHost["probe"], wallMs: number): string 
 type ProbeState = Pick<HostReport["probe"], "ok" | "ageMs" | "untried" | "reason">;
 
 /** Whether a host has not written only because it starts. A share that hangs meanwhile leaves the same reason, so this ends. */
-export const isOnlyStarting = ({ ok, ageMs, untried = false, reason }: ProbeState): boolean =>
-  !ok && (reason?.endsWith(ONLY_STARTS) === true ? ageMs < MAX_START_MS : untried && ageMs < MIN_FIRST_OUTAGE_MS);
+export function isOnlyStarting({ ok, ageMs, untried = false, reason }: ProbeState): boolean {
+  if (ok) return false;
+  // A host begins to probe when it has loaded its applications. If its vault does not answer before, it gives a reason.
+  const isLoading = untried && reason === undefined;
+  if (isLoading || reason?.endsWith(ONLY_STARTS) === true) return ageMs < MAX_START_MS;
+  return untried && ageMs < MIN_FIRST_OUTAGE_MS;
+}
 
 export const isVaultAway = (probe: ProbeState): boolean =>
   !probe.ok && probe.ageMs >= MIN_OUTAGE_MS && !isOnlyStarting(probe);

@@ -37,7 +37,14 @@ test("a proxy reports no problem of the vault while a host on a busy machine nee
 test("a proxy reports that a host cannot write to the vault if even its first write does not end", () => {
   const world = heard(new World().atWork(), wrote);
   world.effects = [];
-  expect(told(heard(world, { ...slowly, ageMs: 5000 }, "8".repeat(32)))).toEqual([false]);
+  const hangs = { ...slowly, ageMs: 5000, reason: "a write has not returned for more than 2000 ms" };
+  expect(told(heard(world, hangs, "8".repeat(32)))).toEqual([false]);
+});
+
+test("a proxy does not blame the vault while a host loads a slow application, and has tried no write yet", () => {
+  const world = new World();
+  expect(told(heard(world, { ...slowly, ageMs: 12_000 }))).toEqual([]);
+  expect(told(heard(world, { ...slowly, ageMs: 30_000 }))).toEqual([false]);
 });
 
 test("a proxy reports no problem of the vault when a host starts for the first time", () => {
