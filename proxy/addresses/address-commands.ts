@@ -32,7 +32,7 @@ interface Run {
   readonly round: number;
   /** `null`: it still runs. */
   readonly endedMs: number | null;
-  /** Why it failed; `null`: it did not. */
+  /** Why it failed, or the run before it if it still runs; `null`: it did not. */
   readonly failure: string | null;
   /** The command knows that the address leads to another proxy. */
   readonly isElsewhere: boolean;
@@ -91,7 +91,9 @@ export class AddressCommands {
 
   async #run(address: string, [program, ...args]: CommandLine, run: Pick<Run, "purpose" | "round">): Promise<void> {
     const { self, clock, env, file, onAnswer } = this.#options;
-    this.#runs.set(address, { ...run, endedMs: null, failure: null, isElsewhere: false });
+    // A command that has failed counts as failing until it succeeds. Otherwise each new attempt would look like a repair.
+    const before = this.#runs.get(address)?.failure ?? null;
+    this.#runs.set(address, { ...run, endedMs: null, failure: before, isElsewhere: false });
     const folder = dirname(file);
     const action = run.purpose === "try" || run.purpose === "check" ? "try" : "move";
     const command: CommandLine = [

@@ -37,7 +37,7 @@ const ADVICE: readonly (readonly [reason: RegExp, advice: Advice])[] = [
   [
     /^its command failed/,
     ({ ip, proxy }) =>
-      `run the command of the address on that machine with the arguments try ${bareIp(ip)} ${proxy}, and correct it until its exit code is 0`,
+      `run the command in \`move\` on that machine, as the user of the proxy, with the arguments try ${bareIp(ip)} ${proxy}, and correct it until its exit code is 0`,
   ],
   [
     /^the system refuses it/,

@@ -83,6 +83,12 @@ describe.skipIf(missing !== null)("an address that a command moves (root, sshd)"
       cluster.start("proxy", last);
       await until(() => cluster.isReady(last), { everyMs: 100 });
     }
+    // A reboot has removed the address from the machine that would be next.
+    const [rebooted = "", fit] = MACHINES.filter((machine) => machine !== holder());
+    cluster.lan.run(rebooted, "ip", "addr", "del", `${address}/32`, "dev", "lo");
+    await cluster.signal("proxy", holder() ?? "", "SIGKILL");
+    await until(() => holder() === fit, { everyMs: 50 });
+    await cluster.written();
     expect((await cluster.figures("check")).lost).toEqual([]);
   });
 });

@@ -7,6 +7,7 @@ import type { Command } from "commander";
 import type { UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
+import { STILL_ROUTED } from "../../../proxy/status/findings/address-findings.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { clusterStatus, isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
@@ -132,6 +133,7 @@ function refuseUnheld({ addresses, pools, source }: ClusterStatus): void {
   const isExported = (pool: string | null): boolean => pools.some(({ id, exported }) => id === pool && exported);
   const unheld = addresses.find(({ holder, pool }) => holder === null && !isExported(pool));
   if (source !== "proxies" || unheld === undefined) return;
-  const reason = "no proxy has this address. Run hotspare doctor";
-  throw new HotspareError("HS_UNREACHABLE", { what: "the cluster", address: unheld.ip, reason });
+  const details = { what: "the cluster", address: unheld.ip, reason: "no proxy has this address. Run hotspare doctor" };
+  const message = `No proxy can move the address ${unheld.ip}: ${STILL_ROUTED}. Run hotspare doctor`;
+  throw new HotspareError("HS_UNREACHABLE", details, unheld.on === null ? { message } : {});
 }

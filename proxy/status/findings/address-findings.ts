@@ -6,6 +6,9 @@ import { passingError, warning, type FindingLine } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
 
 const SUBJECT = "addresses";
+/** A route outlives the failure of the command that has set it. */
+export const STILL_ROUTED =
+  "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 
 export const addressFindings = ({ addresses, proxies }: JudgedView): readonly Finding[] => [
@@ -51,7 +54,7 @@ function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {
 const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
   problems.map(({ proxy, reason }) => {
     const advice = addressAdvice({ ip, on, proxy, reason });
-    const why = `Its machine cannot have it: ${reason}.`;
+    const why = `The machine of ${proxy} cannot have it: ${reason}.`;
     const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ip} over: ${reason}`, advice);
     return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, reason)), lines: [line] };
   });
@@ -59,15 +62,15 @@ const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
 /** The machines that cannot have the address are a part of this finding. */
 function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Finding {
   const causes = unable(address);
-  const finding = bad(
-    `No proxy has the address ${address.ip}.`,
-    `Clients do not reach the cluster there. ${causes[0]?.detail ?? ""}`,
-    ...causes.flatMap(({ steps }) => steps),
-  );
+  const [headline, harm] =
+    address.on === null
+      ? [`No proxy can move the address ${address.ip}.`, sentence(STILL_ROUTED)]
+      : [`No proxy has the address ${address.ip}.`, "Clients do not reach the cluster there."];
+  const finding = bad(headline, `${harm} ${causes[0]?.detail ?? ""}`, ...causes.flatMap(({ steps }) => steps));
   return { ...finding, lines: [unheldLine(address, proxies), ...causes.flatMap(({ lines = [] }) => lines)] };
 }
 
-function unheldLine({ ip, able, problems }: ClusterAddress, proxies: JudgedView["proxies"]): FindingLine {
+function unheldLine({ ip, on, able, problems }: ClusterAddress, proxies: JudgedView["proxies"]): FindingLine {
   const said = new Set([...able, ...problems.map(({ proxy }) => proxy)]);
   const silent = proxies.map(({ id }) => id).filter((id) => !said.has(id));
   if (silent.length > 0) {
@@ -77,7 +80,8 @@ function unheldLine({ ip, able, problems }: ClusterAddress, proxies: JudgedView[
   const mend =
     problems.length > 0
       ? `repair one of the machines that could not take ${ip} over, as described there`
-      : "start a proxy, and its helper: systemctl start hotspare-addresses@<proxy>";
+      : `start a proxy${on === null ? "" : ", and its helper: systemctl start hotspare-addresses@<proxy>"}`;
+  if (on === null) return passingError(SUBJECT, `no proxy can move ${ip}: ${STILL_ROUTED}`, mend);
   return passingError(SUBJECT, `no proxy has ${ip}, so clients do not reach the cluster there`, mend);
 }
 

@@ -227,13 +227,14 @@ describe("status", () => {
   });
 
   test("ends with 69 if no proxy has a floating address", async () => {
-    const statusWith = async (holder: string | null): Promise<Shown> => {
-      const addresses = [{ ip: "192.0.2.100/24", on: null, pool: null, holder, problem: null }];
+    const statusWith = async (holder: string | null, on: string | null = "eth0"): Promise<Shown> => {
+      const addresses = [{ ip: "192.0.2.100/24", on, pool: null, holder, problem: null }];
       return await status(configOf([await proxy({}, { self: "proxy-1", addresses })], [1, 2]));
     };
     expect(await statusWith("proxy-1")).toMatchObject({ code: 0 });
     const { code, err } = await statusWith(null);
     expect([code, err]).toEqual([69, expect.stringContaining("at 192.0.2.100/24: no proxy has this address")]);
+    expect(await statusWith(null, null)).toMatchObject({ code: 69, err: expect.stringContaining("still leads to") });
   });
 
   test("takes no proxy for another one, where admin addresses of several machines are on loopback", async () => {

@@ -11,10 +11,10 @@ import { facts } from "../diagnose/example-facts.ts";
 const ADDRESS: FloatingAddress = { ip: "10.0.0.100/24", on: "eth0", move: null };
 const folder = temporaryFolder();
 
-const findings = (address: FloatingAddress, own: readonly string[], hasProgram: boolean) =>
+const findings = (address: FloatingAddress, own: readonly string[], hasProgram: boolean, local = "127.0.0.1/8") =>
   addressFindings(facts({ config: { ...facts().config, addresses: [address] }, own: new Set(own) }), {
     hasProgram: () => hasProgram,
-    addresses: () => [],
+    addresses: () => [{ on: "lo", cidr: local }],
   });
 
 it("the doctor misses nft on a machine with a proxy", () => {
@@ -26,7 +26,16 @@ it("the doctor misses nft on a machine with a proxy", () => {
 
 it("the doctor does not miss nft on a machine without a proxy, or for an address that a command moves", () => {
   expect(findings(ADDRESS, ["host-a"], false)).toEqual([]);
-  expect(findings({ ...ADDRESS, on: null, move: ["./move.sh"] }, ["proxy-1"], false)).toEqual([]);
+  expect(findings({ ...ADDRESS, on: null, move: ["./move.sh"] }, ["proxy-1"], false, "10.0.0.100/32")).toEqual([]);
+});
+
+it("the doctor misses an address that a command would lead to this machine, unless a cloud may translate it", () => {
+  const moved = { ...ADDRESS, on: null, move: ["./move.sh"] } as const;
+  expect(findings(moved, ["proxy-1"], true, "10.0.0.11/24")).toMatchObject([
+    { level: "warning", mend: expect.stringContaining("ip addr add 10.0.0.100 dev lo") },
+  ]);
+  expect(findings(moved, ["host-a"], true)).toEqual([]);
+  expect(findings({ ...moved, ip: "203.0.113.7/32" }, ["proxy-1"], true)).toEqual([]);
 });
 
 it("the doctor counts nft only if it can run", () => {

@@ -97,3 +97,13 @@ it("the address commands of a proxy report why they fail, and run again after a 
   aheadMs += 11_000;
   await says("watch", "free");
 });
+
+it("a command that has failed does not seem repaired while it runs again", async () => {
+  writeFileSync(join(folder, "broken"), "");
+  const failed = "failed:it ended with exit code 3: no right";
+  await says("hold", failed);
+  aheadMs += 11_000;
+  tell("hold");
+  expect(commands.states().get(IP)).toBe(failed);
+  await until(() => ended === 2);
+});

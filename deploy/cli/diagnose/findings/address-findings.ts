@@ -1,6 +1,7 @@
 /** Checks whether this machine could have each floating address and hand it over, besides what the view shows. */
 import { floatingAddresses } from "../../../../shared/config/floating-addresses.ts";
-import { betterInterfaces, ownAddresses, type OwnAddress } from "./address-network.ts";
+import { bareIp } from "../../../../shared/net/floating-ip.ts";
+import { betterInterfaces, isMissing, ownAddresses, type OwnAddress } from "./address-network.ts";
 import { hasNft } from "../../takeover/address-program.ts";
 import type { DoctorFacts } from "./facts.ts";
 import { ok, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
@@ -22,7 +23,20 @@ export function addressFindings(facts: DoctorFacts, machine: AddressMachine = TH
     ...(holder !== null && claimants.length < 2 && doubted.length === 0 ? [ok(SUBJECT, `${holder} has ${ip}`)] : []),
     ...(able.some((proxy) => facts.own.has(proxy)) ? [ok(SUBJECT, `this machine could have ${ip}`)] : []),
   ]);
-  return [...well, ...viewLines(facts, SUBJECT), ...machineFindings(facts, machine)];
+  return [...well, ...viewLines(facts, SUBJECT), ...machineFindings(facts, machine), ...movedFindings(facts, machine)];
+}
+
+/** A command only leads an address here. The machine must have it already, and a reboot may have removed it. */
+function movedFindings({ config, own }: DoctorFacts, { addresses }: AddressMachine): readonly FindingLine[] {
+  if (!config.proxies.some(({ id }) => own.has(id))) return [];
+  const missing = floatingAddresses(config).filter((one) => one.on === null && isMissing(one, addresses()));
+  return missing.map(({ ip }) =>
+    warning(
+      SUBJECT,
+      `no interface of this machine has ${bareIp(ip)}, so clients get no answer while the command leads it here`,
+      `unless a router translates the address, run ip addr add ${bareIp(ip)} dev lo, and add that to the network configuration`,
+    ),
+  );
 }
 
 /** Only the helper of a proxy needs an interface and `nft`, and none for addresses that a command moves. */
