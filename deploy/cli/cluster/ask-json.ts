@@ -19,7 +19,7 @@ export interface Question {
 
 export type JsonAnswer<T extends TSchema> =
   | { readonly body: Static<T>; readonly status: number }
-  /** `answered`: there was a response, but not from the expected node. `isUntrusted`: something listens, and TLS failed. */
+  /** `answered`: there was a response, but not from the expected node. `isUntrusted`: something listens, and TLS failed or it asks for a token. */
   | { readonly body: null; readonly reason: string; readonly answered: boolean; readonly isUntrusted?: boolean };
 
 const MAX_ANSWER_BYTES = 16 * 1024 * 1024;
@@ -41,7 +41,7 @@ export async function askJson<T extends TSchema>(question: Question, schema: T):
   const found = parseJson(answer.body);
   return Check(schema, found)
     ? { body: found, status: answer.status }
-    : { body: null, reason: refusalOf(answer), answered: true };
+    : { body: null, reason: refusalOf(answer), answered: true, isUntrusted: answer.status === 401 };
 }
 
 /** A node that does not trust this machine's certificate says so. */

@@ -165,7 +165,7 @@ export async function hiddenProxies(
 
 const entryOf = ({ proxies = [] }: View, proxy: string) => proxies.find(({ id }) => id === proxy);
 
-/** `isUntrusted`: TLS failed, which says nothing about the health of the proxy. */
+/** `isUntrusted`: TLS failed or a token is needed, which says nothing about the health of the proxy. */
 type Asked = { readonly isUntrusted?: boolean } & (
   | { readonly view: View; readonly reason: null }
   | { readonly view: null; readonly reason: string }

@@ -145,7 +145,7 @@ function obstaclesAt(node: NodeVersions, own: OwnVersions): readonly string[] {
   const strange = protocol !== null && commonVersion(protocol, own.protocol) === null;
   const newer = records !== null && records.max > own.records.max;
   return [
-    ...(problem === null || strange ? [] : [`${id} does not answer (${problem}): ${adviceForMissingNode(id)}`]),
+    ...(problem === null || strange ? [] : [silenceOf(id, problem)]),
     ...(strange
       ? [`${id} speaks protocol ${rangeText(protocol)}, this program ${rangeText(own.protocol)}: ${BETWEEN}`]
       : []),
@@ -153,6 +153,12 @@ function obstaclesAt(node: NodeVersions, own: OwnVersions): readonly string[] {
     ...alarms,
   ];
 }
+
+/** A proxy that only this machine cannot ask may be well. */
+const silenceOf = (id: string, problem: string): string =>
+  problem.startsWith("unknown")
+    ? `this machine cannot ask ${id} (${problem}): run this command on a machine whose proxy answers`
+    : `${id} does not answer (${problem}): ${adviceForMissingNode(id)}`;
 
 const BETWEEN = "do not skip the version between them, which speaks both";
 

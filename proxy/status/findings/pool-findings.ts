@@ -194,7 +194,7 @@ export function takingOver({ pools, proxies, maintenance = null }: JudgedView): 
   const lines = moving.map(({ id, trouble: what = null }) =>
     passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice),
   );
-  const detail = "Requests wait meanwhile. There is nothing for you to do.";
+  const detail = "Requests wait meanwhile, and fail after park.wait. There is nothing for you to do.";
   return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps: [], lines }];
 }
 

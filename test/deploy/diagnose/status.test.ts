@@ -226,6 +226,12 @@ describe("status", () => {
     expect(out).toMatch(new RegExp(`proxy-2 +down +127.*; ${problem}`));
   });
 
+  test("does not call a proxy down that asks for a token", async () => {
+    const { out } = await status(configOf([await listener({ "/api/v1/status": {} }, 401), await nobody()], [1, 2]));
+    expect(out).toMatch(/proxy-1 +unknown .*only with a token/);
+    expect(out).toMatch(/proxy-2 +down/);
+  });
+
   test("ends with 69 if no proxy has a floating address", async () => {
     const statusWith = async (holder: string | null, on: string | null = "eth0"): Promise<Shown> => {
       const addresses = [{ ip: "192.0.2.100/24", on, pool: null, holder, problem: null }];

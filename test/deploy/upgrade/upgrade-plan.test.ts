@@ -68,6 +68,13 @@ const steps = (found: UpgradePlan): readonly string[] =>
   found.steps.map((step) => (step.type !== "finish" ? step.node : `finish ${step.pool} ${step.from}-${step.to}`));
 
 describe("the plan of an upgrade", () => {
+  test("does not advise to remove a proxy that only this machine cannot ask", () => {
+    const hidden = silent("proxy-2", { kind: "proxy", problem: "unknown: it asks for a token" });
+    expect(plan(primary("host-a"), host("host-b", {}), hidden).inTheWay).toEqual([
+      expect.stringMatching(/^this machine cannot ask proxy-2 .* whose proxy answers$/),
+    ]);
+  });
+
   test("has standbys first, then primaries, then proxies, and last what older programs cannot read", () => {
     const found = plan(primary("host-a", OLD), host("host-b", {}, OLD), host("host-c", {}, OLD), proxy("proxy-1", OLD));
     expect(steps(found)).toEqual(["host-b", "host-c", "host-a", "proxy-1", "finish main 1-2"]);
