@@ -66,6 +66,9 @@ export function unsavedData(data: string, names: readonly string[], kept: string
   return `${what} changed while the program failed to start. Each start begins with the data of the pool, so only ${kept} keeps the change. If it is yours, stop the cluster, copy it back, and start the cluster`;
 }
 
+export const undoneData = (data: string): string =>
+  `a database in ${data} has changed while the program failed to start, and each start begins with the data of the pool. To change it by hand, stop the cluster first`;
+
 /** @param kept where the file is now, with those that came with it. */
 export const unreadableData = (data: string, name: string, kept: string): string =>
   `somebody has put ${name} into ${data}, but this host may not read it. It has moved that file to ${kept}, with those that came at the same time. Run \`chown -R --reference=${data} ${kept}\`, and then move them back`;

@@ -260,7 +260,7 @@ export class ProgramRunner implements PrimaryTask {
    * What it has written since the last record is gone then. Nobody has seen it, and its requests are sent again.
    */
   async #live(signal: AbortSignal): Promise<string> {
-    const { access, clock, files } = this.#options;
+    const { access, clock, files, log } = this.#options;
     const broken = awaited<string>();
     const epoch = access.fence?.epoch ?? 0;
     const { process: program, folder, health, mark, startMs } = await this.#start();
@@ -303,7 +303,7 @@ export class ProgramRunner implements PrimaryTask {
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
     try {
-      void this.#left.noteUse(epoch, { clock, log: this.#options.log, signal: over.signal });
+      void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
       void replaced.delete();
       const look = folderScanner(folder, { clock, health: this.#health, signal: over.signal });
       // At once: a request that is sent again must find the next program.
@@ -331,12 +331,14 @@ export class ProgramRunner implements PrimaryTask {
       // A program that has replaced a database itself, and ended before its answer, gets the request again.
       let isLost = folder.lost !== null && !hasEnded;
       this.#isDisturbed = folder.isDisturbed && !hasEnded && health.starts === 0;
+      const hasFailed = health.starts > 0 || (hasEnded && !signal.aborted);
       signal.removeEventListener("abort", stop);
       over.abort();
       if (this.#program?.gate === gate) [this.#program, this.#awaited] = [null, awaited()];
       await Promise.all([program.stop(), gate.close(new HotspareError("HS_NOT_APPLIED", {}))]);
       if (isLost) isLost = !(await publishReplaced(folder, health, { ...this.#options, published: this.#published }));
-      reportFolder(folder, { access, published: this.#published, health, deleted, isLost, hasAnswered });
+      const start = { startMark: hasAnswered ? null : mark, hasFailed };
+      reportFolder(folder, { access, published: this.#published, health, deleted, isLost, log, ...start });
       folder.close();
       this.#left.leave(epoch);
     }

@@ -2,10 +2,11 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { reasonOf } from "../../shared/errors.ts";
+import type { Log } from "../../shared/log.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
-import { deletedData, keptData, unreadableData, unsavedData } from "./data-news.ts";
+import { deletedData, keptData, undoneData, unreadableData, unsavedData } from "./data-news.ts";
 import type { DeletedFiles } from "./data/deleted-files.ts";
 import { allFiles, isDenied, unseenFiles } from "./data/unseen-files.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
@@ -17,7 +18,11 @@ export interface FolderNews {
   readonly deleted: DeletedFiles;
   /** Whether somebody has deleted or replaced a database that the program had open. */
   readonly isLost: boolean;
-  readonly hasAnswered: boolean;
+  /** The `mark` of the folder when a program started that has never answered; `null`: it has. */
+  readonly startMark: string | null;
+  /** Whether it has ended by itself, now or at its last start. A handover may also end a start that goes well. */
+  readonly hasFailed: boolean;
+  readonly log: Pick<Log, "warn">;
 }
 
 export function reportFolder(folder: ProgramFolder, news: FolderNews): void {
@@ -38,13 +43,17 @@ export function reportFolder(folder: ProgramFolder, news: FolderNews): void {
 }
 
 /** The pool cannot take a file that this host may not read, and takes none before the program has answered. */
-function saveUnseen(folder: ProgramFolder, { published, health, hasAnswered }: FolderNews): void {
+function saveUnseen(folder: ProgramFolder, { published, health, startMark, hasFailed, log }: FolderNews): void {
   const { path, isPublished } = folder;
   const unseen = unseenFiles(folder);
   const denied = unseen.find((name) => isDenied(join(path, name)));
   if (denied !== undefined) return health.noticed(unreadableData(path, denied, published.save(path, unseen) ?? path));
-  if (hasAnswered) return;
+  if (startMark === null) return;
   // The pool was about to take the whole folder. Only if it has no data yet does the next start leave that as it is.
   const names = isPublished ? unseen : published.version > 0 ? allFiles(path) : [];
-  if (names.length > 0) health.noticed(unsavedData(path, names, published.saveCopies(path, names)));
+  const kept = names.length === 0 ? null : published.saveCopies(path, names);
+  if (kept !== null && (hasFailed || !isPublished)) health.noticed(unsavedData(path, names, kept));
+  // Usually the program's own half of a migration, of which a copy at each start would fill the disk.
+  if (hasFailed && isPublished && folder.mark !== startMark)
+    log.warn({ reason: undoneData(path) }, "a change was undone");
 }

@@ -2,12 +2,14 @@
 import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
 import { DeletedFiles } from "../../../host/program/data/deleted-files.ts";
 import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
 import { reportFolder } from "../../../host/program/report-folder.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
+import { silentLog } from "../../../shared/log.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { NO_LARGE_FILES } from "./no-large-files.ts";
 
@@ -49,7 +51,9 @@ test.each([
       health,
       deleted,
       isLost: false,
-      hasAnswered: true,
+      startMark: null,
+      hasFailed: true,
+      log: silentLog,
     });
     for (const text of ["first", "second"]) {
       writeFileSync(published.locate("old.txt"), text);
@@ -73,8 +77,9 @@ test("a host keeps what changes while the program fails to start, however often 
       for (const name of ["config.json", "other.txt"]) writeFileSync(published.locate(name), "of the pool");
       published.moveTo(data);
       const folder = new ProgramFolder(data, true);
+      const startMark = folder.mark;
       for (const [name, text] of Object.entries(files)) writeFileSync(join(data, name), text);
-      reportFolder(folder, { ...news, isLost: false, hasAnswered: false });
+      reportFolder(folder, { ...news, isLost: false, startMark, hasFailed: true, log: silentLog });
     };
     fail({});
     expect(notices).toEqual([]);
@@ -86,3 +91,29 @@ test("a host keeps what changes while the program fails to start, however often 
     expect(Object.fromEntries(found)).toEqual({ "config.json": "corrected", "server.log": "second" });
     expect(notices).toEqual([expect.stringContaining("2 files in"), expect.stringContaining(`only ${kept} keeps`)]);
   }));
+
+test.each([
+  ["a host says that it undoes a migration beside a program that fails to start", "alter table t add b", true, 1],
+  ["a host says nothing of a failed program that has only read", "select * from t", true, 0],
+  ["a host says nothing of a start that a handover has ended", "alter table t add b", false, 0],
+])("%s", (_, sql, hasFailed, count) =>
+  asUser((root) => {
+    const data = join(root, "data");
+    mkdirSync(data);
+    using db = new DatabaseSync(join(data, "shop.db"));
+    db.exec("pragma journal_mode = wal; create table t (a)");
+    const folder = new ProgramFolder(data, true);
+    const startMark = folder.mark;
+    db.exec(sql);
+    const told: unknown[] = [];
+    const tell = (text: unknown): void => void told.push(text);
+    const published = new PublishedFolder(join(root, "host"), { files: NO_LARGE_FILES, folders: [] });
+    const news = { access: { id: parsePoolId("main") }, published, deleted: new DeletedFiles(systemClock) };
+    const listeners = { health: { noticed: tell, putsBack: tell }, log: { warn: tell } };
+    reportFolder(folder, { ...news, ...listeners, isLost: false, startMark, hasFailed });
+    folder.close();
+    expect(told).toEqual(
+      Array.from({ length: count }, () => ({ reason: expect.stringContaining("stop the cluster") })),
+    );
+  }),
+);
