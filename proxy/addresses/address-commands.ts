@@ -44,6 +44,8 @@ const AGAIN_MS = 10_000;
 const TRIED_MS = 600_000;
 /** Until a holder asks again where its address leads. */
 const CHECKED_MS = 120_000;
+/** A router may apply the move of the last holder long after its command was ended. */
+const FIRST_CHECK_MS = 15_000;
 /** The last line of a command that was tried, if it knows that the address leads to another proxy. */
 const ELSEWHERE = /(?:^|\n)elsewhere\s*$/;
 
@@ -86,7 +88,7 @@ export class AddressCommands {
     if (last.isElsewhere) return "repeat";
     // Another proxy may have run its command at the same time, and ended later. It has ended by now.
     if (last.purpose === "move") return agoMs >= LIMIT_MS ? "repeat" : null;
-    return agoMs >= CHECKED_MS ? "check" : null;
+    return agoMs >= (last.purpose === "repeat" ? FIRST_CHECK_MS : CHECKED_MS) ? "check" : null;
   }
 
   async #run(address: string, [program, ...args]: CommandLine, run: Pick<Run, "purpose" | "round">): Promise<void> {

@@ -68,10 +68,12 @@ it("the address commands of a proxy run once more later, in case another proxy r
   aheadMs += 11_000;
   await until(() => (tell("hold"), calls().length === 2));
   expect(commands.states().get(IP)).toBe("held");
-  await until(() => (tell("hold"), commands.states().get(IP) === "held"));
+  await until(() => ended === 2);
+  // A router may apply the move of the last holder even later, so the proxy soon asks where the address leads.
+  await nextAfter(16_000);
   aheadMs += 60_000;
   await says("hold", "held");
-  expect(calls()).toHaveLength(2);
+  expect(calls().map((call) => call.split(" ")[1])).toEqual(["move", "move", "try"]);
 });
 
 it("the address commands of a proxy run again when the address leads to another proxy", async () => {
