@@ -54,6 +54,5 @@ function saveUnseen(folder: ProgramFolder, { published, health, startMark, hasFa
   const kept = names.length === 0 ? null : published.saveCopies(path, names);
   if (kept !== null && (hasFailed || !isPublished)) health.noticed(unsavedData(path, names, kept));
   // Usually the program's own half of a migration, of which a copy at each start would fill the disk.
-  if (hasFailed && isPublished && folder.mark !== startMark)
-    log.warn({ reason: undoneData(path) }, "a change was undone");
+  if (isPublished && folder.mark !== startMark) log.warn({ reason: undoneData(path) }, "a change was undone");
 }

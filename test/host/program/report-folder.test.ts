@@ -95,7 +95,7 @@ test("a host keeps what changes while the program fails to start, however often 
 test.each([
   ["a host says that it undoes a migration beside a program that fails to start", "alter table t add b", true, 1],
   ["a host says nothing of a failed program that has only read", "select * from t", true, 0],
-  ["a host says nothing of a start that a handover has ended", "alter table t add b", false, 0],
+  ["a host also says it if a stop of the cluster has ended that start", "alter table t add b", false, 1],
 ])("%s", (_, sql, hasFailed, count) =>
   asUser((root) => {
     const data = join(root, "data");
