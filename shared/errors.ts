@@ -61,7 +61,7 @@ export const ERRORS = {
   HS_NODE_ENDED: row("{node} cannot run: {reason}. See its log {file}", 500, "final", 78),
 
   HS_VAULT_MISSING: row(
-    "{directory} is not a vault: it has no cluster.json. Check that the share is mounted. If the configuration has no vault.id yet, run `hotspare init` to create the vault",
+    "{directory} is not a vault: it has no cluster.json. Check that the share is mounted",
     500,
     "final",
     78,

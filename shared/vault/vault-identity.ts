@@ -70,7 +70,7 @@ export async function createVaultIdentity(location: VaultLocation, identity: Vau
  */
 export async function checkVaultIdentity(location: VaultLocation, expected: VaultId | null): Promise<VaultIdentity> {
   const found = await readVaultIdentity(location);
-  if (!found) throw missing(location);
+  if (!found) throw missing(location, expected === null);
   if (expected !== null && found.vaultId !== expected) {
     throw new HotspareError("HS_VAULT_FOREIGN", {
       directory: placeLabel(location.directory),
@@ -130,9 +130,17 @@ const encrypted = (directory: string, key: string): HotspareError =>
     reason: `it is encrypted with the key ${key}. Name the file with that key in vault.key`,
   });
 
-function missing({ directory: place }: VaultLocation): HotspareError {
+function missing({ directory: place }: VaultLocation, mayBeNew = false): HotspareError {
   const directory = placeLabel(place);
   // The usual text speaks of a share.
   const message = `The ${directory} have no vault. If the cluster is new, run \`hotspare init\`. Otherwise check that their disks are mounted`;
-  return new HotspareError("HS_VAULT_MISSING", { directory }, isOnMembers(place) ? { message } : {});
+  if (isOnMembers(place)) return new HotspareError("HS_VAULT_MISSING", { directory }, { message });
+  return mayBeNew ? missingFirstVault(directory) : new HotspareError("HS_VAULT_MISSING", { directory });
+}
+
+/** Only for a configuration without `vault.id`: another vault would hide that the share of a cluster is away. */
+export function missingFirstVault(directory: string): HotspareError {
+  const { message: known } = new HotspareError("HS_VAULT_MISSING", { directory });
+  const message = `${known}. If the configuration has no vault.id yet, run \`hotspare init\` to create the vault`;
+  return new HotspareError("HS_VAULT_MISSING", { directory }, { message });
 }

@@ -3,7 +3,7 @@ import { findingsText } from "../../../deploy/cli/diagnose/findings/findings-tex
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
 import type { ExplainedFinding as Finding } from "../../../deploy/cli/diagnose/findings/explained-findings.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { missingFirstVault } from "../../../shared/vault/vault-identity.ts";
 import { parsePoolId, parseVaultId, type NodeId } from "../../../shared/ids.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { config, facts, primary, report, seen, standby, withStandby } from "./example-facts.ts";
@@ -53,7 +53,7 @@ test("a cluster in which all is well has no finding that is not ok", () => {
 });
 
 test("nothing advises to create a vault for a cluster that had one", () => {
-  const { message } = new HotspareError("HS_VAULT_MISSING", { directory: "/vault" });
+  const { message } = missingFirstVault("/vault");
   const texts = (id: DoctorFacts["config"]["vault"]["id"]): string => {
     const away = withStandby({ report: report({}, { alarm: message }) });
     return findingsText(diagnose({ ...away, config: { ...away.config, vault: { ...away.config.vault, id } } }), false);

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { busyText, reportedHost } from "../../../proxy/status/busy-workers.ts";
 import { knownVaultText } from "../../../proxy/status/known-vault.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { missingFirstVault } from "../../../shared/vault/vault-identity.ts";
 import type { JobReport } from "../../../shared/wire/job-report.ts";
 
 const waiting: JobReport = {
@@ -59,7 +59,7 @@ test("the status of jobs that wait for the vault does not say that they have no 
 });
 
 test("the status of a cluster that had a vault does not advise to create one", () => {
-  const { message } = new HotspareError("HS_VAULT_MISSING", { directory: "/share" });
+  const { message } = missingFirstVault("/share");
   expect(message).toContain("hotspare init");
   expect(knownVaultText(message)).toBe(
     "/share is not a vault: it has no cluster.json. Check that the share is mounted",

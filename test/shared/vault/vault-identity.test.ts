@@ -35,6 +35,11 @@ test("an empty folder, as of an unmounted share, is no vault, and stays empty", 
   expect(fs.readdirSync(directory.path)).toEqual([]);
 });
 
+test("only a configuration without the id of a vault is advised to create one", async () => {
+  await expect(checkVaultIdentity(place, null)).rejects.toThrow("hotspare init");
+  await expect(checkVaultIdentity(place, identity.vaultId)).rejects.toThrow(/Check that the share is mounted$/);
+});
+
 test("another vault at the same path is refused by its id", async () => {
   await createVaultIdentity(place, other);
   await expect(checkVaultIdentity(place, identity.vaultId)).rejects.toMatchObject({
