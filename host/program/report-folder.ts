@@ -52,7 +52,9 @@ function saveUnseen(folder: ProgramFolder, { published, health, startMark, hasFa
   // The pool was about to take the whole folder. Only if it has no data yet does the next start leave that as it is.
   const names = isPublished ? unseen : published.version > 0 ? allFiles(path) : [];
   const kept = names.length === 0 ? null : published.saveCopies(path, names);
-  if (kept !== null && (hasFailed || !isPublished)) health.noticed(unsavedData(path, names, kept));
+  if (kept !== null && (hasFailed || !isPublished))
+    health.noticed(unsavedData(path, names, kept), "the pool does not take a change");
   // Usually the program's own half of a migration, of which a copy at each start would fill the disk.
-  if (isPublished && folder.mark !== startMark) log.warn({ reason: undoneData(path) }, "a change was undone");
+  if (isPublished && folder.mark !== startMark)
+    log.warn({ reason: undoneData(path) }, "the pool does not take a change");
 }
