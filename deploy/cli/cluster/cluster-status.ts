@@ -4,6 +4,7 @@
  */
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
+import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import type { NodeSockets } from "../../../shared/net/sockets.ts";
 import { releaseName } from "../../../shared/wire/release-name.ts";
 import { clusterAddresses, type ClusterAddress } from "../../../proxy/status/address-view.ts";
@@ -100,7 +101,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     ...NOT_SHOWN,
     copyOf: config.copyOf,
     ...shown,
-    configHash: config.hash,
+    configHash: await expectedHash(config, chosen, asking),
     proxies: asked.map(({ id, view, reason, isUntrusted = false }) => {
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
@@ -125,6 +126,13 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     untold: [...new Set(views.flatMap(({ untold = [] }) => untold))],
     source: views.length > 0 ? "proxies" : chosen.hosts.some(({ health }) => health === "up") ? "hosts" : "nobody",
   };
+}
+
+/** Nodes run with what commands have added, also if they cannot write it into their files. Only hosts know those decisions. */
+async function expectedHash(config: Config, { hosts }: View, { snapshot }: StatusQuery): Promise<string> {
+  const differs = hosts.some(({ configHash }) => configHash !== null && configHash !== config.hash);
+  const signed = differs ? await snapshot?.() : null;
+  return signed ? effectiveConfig(config, signed.decisions).hash : config.hash;
 }
 
 /** Describes a proxy that this machine cannot ask, for example because it runs elsewhere, from the reports of other proxies. */

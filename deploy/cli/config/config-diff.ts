@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
+import { currentConfig } from "../cluster/current-config.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
 import { oddCopy, writesOf } from "../diagnose/findings/odd-copy.ts";
@@ -16,7 +17,9 @@ export function registerConfigDiff(group: Command, context: CommandContext): voi
   configuredCommand(command, context, run, "hotspare config diff --config hotspare.yaml");
 }
 
-async function run(config: Config, { config: file, json }: CommandOptions, context: CommandContext): Promise<void> {
+async function run(written: Config, { config: file, json }: CommandOptions, context: CommandContext): Promise<void> {
+  // A node that cannot write to its file runs with the pools and nodes that commands have added all the same.
+  const config = await currentConfig(written, context);
   const nodes = await askCopies(config, context);
   context.print(json ? JSON.stringify({ file: config.file, hash: config.hash, nodes }) : nodes.map(textOf).join("\n"));
   const differing = nodes.filter((node) => !isAlike(node));

@@ -40,7 +40,8 @@ export function findTransferPlace({ from, fromPool, pool, vaultPlace }: PlaceOpt
     ? placeOf(real, fromPool ?? pool)
     : placeOf(dirname(dirname(real)), parsePoolId(basename(real)));
   if (fromPool !== null && place.pool !== fromPool) throw unusable(from, `it is pool ${place.pool}, not ${fromPool}`);
-  if (!isFolder(place.folder)) throw unusable(from, `there is no folder ${place.folder}`);
+  if (!isFolder(place.folder))
+    throw unusable(from, `there is no folder ${place.folder}. If the pool has another id there, name it with --pool`);
   const own = nearestExistingFolder(resolve(withoutKey(vaultPlace)));
   if (isInside(place.folder, own)) {
     throw unusable(from, "it is in this cluster's own vault. Attach it without --from");

@@ -8,6 +8,7 @@ import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { PROTOCOL } from "../../../shared/wire/transport/protocol-range.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
+import { currentConfig } from "../cluster/current-config.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { FORMATS } from "./format-table.ts";
 import { nodeVersions } from "./node-versions.ts";
@@ -26,7 +27,8 @@ export function registerUpgradeCheck(group: Command, context: CommandContext): v
   configuredCommand(command, context, run, "hotspare upgrade check --config hotspare.yaml");
 }
 
-async function run(config: Config, { json }: CheckOptions, context: CommandContext): Promise<void> {
+async function run(file: Config, { json }: CheckOptions, context: CommandContext): Promise<void> {
+  const config = await currentConfig(file, context);
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context);
   const nodes = await nodeVersions(config, sockets, context);
   const own: OwnVersions = {
