@@ -68,6 +68,8 @@ export type ChangeEvent =
       readonly phases: LossPhases | null;
       /** The last primary has handed the pool over, whatever this proxy has suspected meanwhile. */
       readonly isHandedOver?: true;
+      /** The host that this proxy has missed serves on in its term, so nobody has taken over. */
+      readonly isSameTerm?: true;
     };
 
 /** Milliseconds of each phase of a failover, from the end of the previous one. */
@@ -164,7 +166,9 @@ export function poolEvents(
     const phases = phasesOf(before, nowMs);
     const entry = entryOf(hosts.get(claim.host)?.report?.body.pools ?? [], pool);
     const planned = phases !== null && entry?.isHandedOver === true && ({ isHandedOver: true } as const);
-    events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases, ...planned });
+    const isOld = before.incident !== null && after.fenceSinceMs <= before.incident.detectedMs;
+    const same = isOld && before.fence?.id === claim.fence.id && ({ isSameTerm: true } as const);
+    events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases, ...planned, ...same });
   }
   return events;
 }

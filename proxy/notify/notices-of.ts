@@ -67,6 +67,8 @@ const AFTERWARDS: ReadonlyMap<string, string> = new Map([
 export function takeoverNotice(event: Served, before: string | undefined): Notice | null {
   const { pool, host, epoch, phases } = event;
   if (phases === null || host === before || epoch === 1 || event.isHandedOver === true) return null;
+  // A proxy that starts before its network is up misses the primary, and does not know who served before.
+  if (event.isSameTerm === true) return null;
   // A host that stops hands its pools over, and the first takeover of all replaces nobody.
   if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
   const rest = AFTERWARDS.get(phases.cause) ?? ", and there is nothing for you to do now";

@@ -254,6 +254,28 @@ describe("a proxy that sees the takeover of another proxy's order", () => {
     expect(notices).toHaveLength(count);
   });
 
+  it.each([
+    ["the same host goes on in its term", A, 2, 0],
+    ["another host has taken over", B, 3, 1],
+  ] as const)(
+    "tells people nothing false if it has missed the primary since its start, and %s",
+    (_, host, epoch, count) => {
+      const world = new World();
+      for (let step = 0; step < 100 && world.view().incident === null; step += 1)
+        world
+          .after(250)
+          .heard(B, report(B, { fence: fence(A, 2) }))
+          .failed(A, "timeout");
+      expect(world.view().incident).not.toBeNull();
+      for (let times = 0; times < 5; times += 1) world.after(50).heard(host, primary(host, epoch));
+      const events = world.effects.flatMap((effect) =>
+        effect.type === "event" && effect.event.type === "served" ? [effect.event] : [],
+      );
+      expect(events).toHaveLength(1);
+      expect(events.flatMap((event) => takeoverNotice(event, undefined) ?? [])).toHaveLength(count);
+    },
+  );
+
   it("reports the new primary even if it never doubted the old one", () => {
     const world = atWork(P2);
     world.heard(B, primary(B, 2));
