@@ -1,4 +1,5 @@
 /** `hotspare node offline`: takes a node offline. The pools of a host move away first. */
+import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { decideNode, NODE, onNode } from "./node-operation.ts";
@@ -79,7 +80,9 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     const { state } = await node.waitUntil(isOffline, `${id} is going offline`, context);
     const isSilent = state.kind === "host" && state.role === null;
     const rest = isSilent ? "; it does not answer, and will not take part when it starts" : "";
-    return outcome(state.state, `${id} is offline${rest}`);
+    const mayHold = state.kind === "proxy" && floatingAddresses(client.config).length > 0;
+    const hint = mayHold ? "; stop it only when hotspare status shows no floating address at it" : "";
+    return outcome(state.state, `${id} is offline${rest}${hint}`);
   },
 };
 

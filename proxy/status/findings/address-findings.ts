@@ -3,7 +3,7 @@ import { addressAdvice, rivalAdvice } from "../address-advice.ts";
 import { rivalText, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, warning, type FindingLine } from "./finding-line.ts";
-import type { JudgedView } from "./judged-view.ts";
+import type { Around, JudgedView } from "./judged-view.ts";
 
 const SUBJECT = "addresses";
 /** A route outlives the failure of the command that has set it. */
@@ -11,11 +11,13 @@ export const STILL_ROUTED =
   "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 
-export const addressFindings = ({ addresses, proxies }: JudgedView): readonly Finding[] => [
+export const addressFindings = ({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] => [
   ...addresses.flatMap((address) => [
     ...disputed(address),
     ...address.rivals.map((rival) => usedTwice(address, rival)),
-    ...(address.holder === null ? [unheld(address, proxies)] : unable(address)),
+    ...(address.holder === null
+      ? [...stranded(address, proxies, around), unheld(address, proxies)]
+      : [...heldOffline(address, proxies), ...unable(address)]),
   ]),
   ...proxies.filter(({ hasOldHelper }) => hasOldHelper).map(({ id }) => oldHelper(id)),
 ];
@@ -58,6 +60,36 @@ const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
     const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ip} over: ${reason}`, advice);
     return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, reason)), lines: [line] };
   });
+
+/** An offline proxy hands its addresses over only if another one can take them. */
+function heldOffline({ ip, holder }: ClusterAddress, proxies: JudgedView["proxies"]): readonly Finding[] {
+  if (!proxies.some(({ id, offline = null }) => id === holder && offline !== null)) return [];
+  const text = `${holder} is offline, and still has ${ip}`;
+  const line = warning(SUBJECT, text, `do not stop ${holder} before another proxy has the address`);
+  return [{ ...warn(`${text}.`, "Do not stop it before another proxy has the address."), lines: [line] }];
+}
+
+/** Returns why clients may reach nothing at an address that no command can move; `null`: all proxies run. */
+export function strandedText(
+  ip: string,
+  proxies: readonly { readonly id: string; readonly health?: string }[],
+): string | null {
+  const down = proxies
+    .filter(({ health }) => health === "down")
+    .map(({ id }) => id)
+    .join(" or ");
+  return down === "" ? null : `clients reach nothing at ${ip} if it still leads to ${down}, which is down`;
+}
+
+/** A finding of its own, so that people who know of the failing command are told again. */
+function stranded({ ip, on }: ClusterAddress, proxies: JudgedView["proxies"], around: Around): readonly Finding[] {
+  const text = on === null ? strandedText(ip, proxies) : null;
+  if (text === null) return [];
+  const down = proxies.filter(({ health }) => health === "down");
+  const steps = down.map(({ id }) => step(`Start ${id}.`, "On its machine:", around.startCommand("proxy", id)));
+  const line = passingError(SUBJECT, text, "start that proxy, or repair the command of the address");
+  return [{ ...bad(sentence(text), "No other proxy can move the address.", ...steps), lines: [line] }];
+}
 
 /** The machines that cannot have the address are a part of this finding. */
 function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Finding {

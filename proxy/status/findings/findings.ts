@@ -47,7 +47,7 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...lostFindings(view),
     ...takingOver(view).map(withEvents),
     ...memberFindings(view),
-    ...addressFindings(view).map(withEvents),
+    ...addressFindings(view, around).map(withEvents),
     ...withoutSuccessor(view, around),
     ...(reach.get("warn") ?? []),
     ...silentProxies(view, around).map(withEvents),

@@ -791,6 +791,15 @@ describe("a node that an operator took out", () => {
     offline: [{ node, by: "ann", atMs: well.wallMs - 1000, reason: "disks", last: false }],
   });
 
+  test("is named while it still serves a pool, because a hook may refuse the handover", () => {
+    const known = { role: "primary", health: "up", reason: null, version: null, configHash: null, alarms: [] };
+    const hosts = [{ ...known, id: "host-a", offline: "taken offline" }];
+    const texts = diagnose(facts({ decisions: outside("host-a"), status: { ...well.status, hosts } })).map(
+      ({ text }) => text,
+    );
+    expect(texts).toContain("host-a should be offline, and still serves main");
+  });
+
   test("is no error although it does not answer, because its machine may be off", () => {
     const host = withStandby({
       report: null,

@@ -1,14 +1,44 @@
 import { expect, test } from "vitest";
 import { addressFindings } from "../../../proxy/status/findings/address-findings.ts";
-import type { JudgedView } from "../../../proxy/status/findings/judged-view.ts";
+import { UNDER_SYSTEMD, type JudgedView } from "../../../proxy/status/findings/judged-view.ts";
+
+const problems = [{ proxy: "proxy-1", reason: "its command failed: it ended with exit code 2" }];
+const ADDRESS = {
+  ip: "10.0.0.100/32",
+  on: null,
+  problems,
+  pool: null,
+  claimants: [],
+  doubted: [],
+  able: [],
+  rivals: [],
+};
+
+const findings = (holder: string | null, ...others: readonly object[]) => {
+  const view = { addresses: [{ ...ADDRESS, holder }], proxies: [{ id: "proxy-1", health: "up" }, ...others] };
+  return addressFindings(view as unknown as JudgedView, UNDER_SYSTEMD);
+};
 
 test("an address whose command fails everywhere is not called unreachable, because its route stays", () => {
-  const problems = [{ proxy: "proxy-1", reason: "its command failed: it ended with exit code 2" }];
-  const nothing = { pool: null, holder: null, claimants: [], doubted: [], able: [], rivals: [] };
-  const addresses = [{ ip: "10.0.0.100/32", on: null, problems, ...nothing }];
-  const [finding] = addressFindings({ addresses, proxies: [{ id: "proxy-1" }] } as unknown as JudgedView);
+  const [finding] = findings(null);
   expect(finding).toMatchObject({ tone: "bad", headline: "No proxy can move the address 10.0.0.100/32." });
   for (const text of [finding?.detail, finding?.lines?.[0]?.text])
     expect(text).toContain("still leads to the proxy that had it last");
   expect(JSON.stringify(finding)).not.toContain("do not reach");
+});
+
+test("a proxy that dies meanwhile is news, because the route may lead to it", () => {
+  expect(findings(null, { id: "proxy-2", health: "down" })).toMatchObject([
+    {
+      tone: "bad",
+      headline: "Clients reach nothing at 10.0.0.100/32 if it still leads to proxy-2, which is down.",
+      steps: [{ command: "systemctl restart hotspare-proxy@proxy-2" }],
+    },
+    { headline: "No proxy can move the address 10.0.0.100/32." },
+  ]);
+});
+
+test("an offline proxy that nobody could relieve of an address must not be stopped", () => {
+  const [finding] = findings("proxy-2", { id: "proxy-2", health: "up", offline: "taken offline by ann" });
+  expect(finding).toMatchObject({ tone: "warn", headline: "proxy-2 is offline, and still has 10.0.0.100/32." });
 });

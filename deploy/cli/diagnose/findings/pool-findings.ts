@@ -130,6 +130,7 @@ function leftAlone(facts: DoctorFacts): readonly FindingLine[] {
     .map(({ node, atMs, by }) =>
       warning("operations", `${node} is offline since ${formatTime(atMs)}, by ${by}`, "bring it back, or remove it"),
     );
-  if (maintenance === null || !(isInTheWay || wallMs - maintenance.atMs > LONG_MS)) return found;
-  return [...viewLines(facts, "operations"), ...found];
+  const isTold = maintenance !== null && (isInTheWay || wallMs - maintenance.atMs > LONG_MS);
+  const seen = viewLines(facts, "operations").filter(({ states }) => isTold || !states?.includes(trouble.maintenance));
+  return [...seen, ...found];
 }
