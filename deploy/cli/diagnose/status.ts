@@ -7,7 +7,7 @@ import type { Command } from "commander";
 import type { UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { STILL_ROUTED } from "../../../proxy/status/findings/address-findings.ts";
+import { STILL_ROUTED, strandedText } from "../../../proxy/status/findings/address-findings.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { clusterStatus, isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
@@ -37,7 +37,7 @@ const CLEAR = "\u001B[H\u001B[2J";
 export function statusCommand(command: Command, context: CommandContext): void {
   command
     .description(
-      "Shows pools, hosts and proxies. Exit code 0 if all pools that should be served accept writes and each floating address has a proxy, otherwise 69.",
+      "Shows pools, hosts and proxies. Exit code 0 if all pools that should be served accept writes, each floating address has a proxy and no public certificate has expired, otherwise 69.",
     )
     .option("--watch", "refresh every second, until Ctrl-C");
   configuredCommand(command, context, run, "hotspare status --watch --config hotspare.yaml");
@@ -116,7 +116,10 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
     throw new HotspareError("HS_UNREACHABLE", { what: "any node", address, reason: "none of them answers" });
   }
   const unserved = pools.find((pool) => !isAsWanted(pool));
-  if (!unserved) return refuseUnheld(status);
+  if (!unserved) {
+    refuseUnheld(status);
+    return refuseExpired(status);
+  }
   const { id, state, trouble = null } = unserved;
   const view = { ...status, members: [] };
   const elsewhere = isServedElsewhere(unserved, view)
@@ -129,11 +132,24 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
 }
 
 /** Clients of an address that no proxy has reach nothing, however well the pools are. */
-function refuseUnheld({ addresses, pools, source }: ClusterStatus): void {
+function refuseUnheld({ addresses, pools, proxies, source }: ClusterStatus): void {
   const isExported = (pool: string | null): boolean => pools.some(({ id, exported }) => id === pool && exported);
   const unheld = addresses.find(({ holder, pool }) => holder === null && !isExported(pool));
   if (source !== "proxies" || unheld === undefined) return;
   const details = { what: "the cluster", address: unheld.ip, reason: "no proxy has this address. Run hotspare doctor" };
-  const message = `No proxy can move the address ${unheld.ip}: ${STILL_ROUTED}. Run hotspare doctor`;
+  const message = `No proxy can move the address ${unheld.ip}: ${strandedText(unheld.ip, proxies) ?? STILL_ROUTED}. Run hotspare doctor`;
   throw new HotspareError("HS_UNREACHABLE", details, unheld.on === null ? { message } : {});
+}
+
+/** No client gets through if each proxy has such a certificate. One whose clock is wrong may only believe so. */
+function refuseExpired({ proxies }: ClusterStatus): void {
+  const reasons = proxies
+    .filter(({ health, quarantined }) => health === "up" && !quarantined)
+    .map(({ certificates }) =>
+      certificates.find(({ isRejected, reason }) => isRejected && reason.startsWith("tls.public")),
+    );
+  const [first] = reasons;
+  if (first === undefined || reasons.includes(undefined)) return;
+  const reason = `clients reject its certificate (${first.reason}). Run hotspare doctor`;
+  throw new HotspareError("HS_UNREACHABLE", { what: "the cluster", address: "its proxies", reason });
 }

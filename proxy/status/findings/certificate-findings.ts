@@ -72,8 +72,10 @@ export function certificateFindings(
 const ordersOf = (concerns: readonly Concern[], around: Around): readonly Finding[] =>
   [...Map.groupBy(concerns, ({ reason }) => reason)].map(([reason, same]) => {
     const [first] = same;
-    const cure = certificateCure(reason) ?? "";
     const [, name = "this site"] = /certificate (?:for|of) ([\w.-]+)/.exec(reason) ?? [];
+    // A message has room for few findings, so the one on an expired certificate says why there is no new one.
+    const cause = concerns.find((one) => one.reason.includes(`no new certificate for ${name}:`))?.reason ?? reason;
+    const cure = certificateCure(cause) ?? "";
     const headline = first?.isRejected
       ? `Clients reject the certificate of ${name}.`
       : `The proxies get no new certificate for ${name}.`;
@@ -81,7 +83,7 @@ const ordersOf = (concerns: readonly Concern[], around: Around): readonly Findin
     return {
       tone: first?.isRejected ? "bad" : "warn",
       headline,
-      detail: `${reason}.`,
+      detail: cause === reason ? `${reason}.` : `${reason}. ${cause}.`,
       steps: [order],
       lines: linesOf(same, around),
     };

@@ -226,6 +226,15 @@ describe("status", () => {
     expect(out).toMatch(new RegExp(`proxy-2 +down +127.*; ${problem}`));
   });
 
+  test.each([
+    ["tls.public.acme: the certificate of shop.test expired on 2026-01-01", true, 69],
+    ["tls.public.cert: the certificate of CN=shop.test expires on 2026-01-01", false, 0],
+    ["tls.admin.cert: the certificate of CN=m1 expired on 2026-01-01", true, 0],
+  ])("ends with 69 only if clients reject the certificate: %s", async (reason, isRejected, code) => {
+    const proxies = [{ id: "proxy-1", health: "up", certificates: [{ reason, isRejected }] }];
+    expect(await status(configOf([await proxy({}, { self: "proxy-1", proxies })], [1, 2]))).toMatchObject({ code });
+  });
+
   test("does not call a proxy down that asks for a token", async () => {
     const { out } = await status(configOf([await listener({ "/api/v1/status": {} }, 401), await nobody()], [1, 2]));
     expect(out).toMatch(/proxy-1 +unknown .*only with a token/);

@@ -326,6 +326,17 @@ describe("the status page begins with", () => {
     expect(found?.steps).toMatchObject([{ order: expect.stringMatching(order) }]);
   });
 
+  test("a certificate that has ended, with the reason why the authority gives no new one", () => {
+    const certificates = [
+      { reason: "tls.public.acme: no new certificate for shop.test: ca.test cannot be reached", isRejected: false },
+      { reason: "tls.public.acme: the certificate of shop.test expired on 2026-01-01", isRejected: true },
+    ];
+    const status = statusOf(followed());
+    const [first] = findings({ ...status, proxies: status.proxies.map((proxy) => ({ ...proxy, certificates })) });
+    expect(first).toMatchObject({ tone: "bad", detail: expect.stringContaining("ca.test cannot be reached") });
+    expect(first?.steps[0]?.order).toContain("open connections to the authority");
+  });
+
   test("each certificate that an authority refuses, with the cure, and one that has ended", () => {
     const reason = "tls.public.acme: no new certificate for www.example.org: DNS problem: NXDOMAIN looking up A";
     const ended = "tls.public.acme: the certificate of shop.example.org expired on 2026-01-01T00:00:00.000Z";
