@@ -340,7 +340,7 @@ export class ProgramRunner implements PrimaryTask {
       const start = { startMark: hasAnswered ? null : mark, hasFailed };
       reportFolder(folder, { access, published: this.#published, health, deleted, isLost, log, ...start });
       folder.close();
-      this.#left.leave(epoch);
+      this.#left.leave(epoch, folder.path);
     }
   }
 

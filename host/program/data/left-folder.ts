@@ -46,9 +46,13 @@ export class LeftFolder {
     return `${this.#note}-ended`;
   }
 
-  /** Call it when no process of the program is left. `epoch`: in which this host has served. */
-  leave(epoch: number): void {
-    writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${this.#state()}`);
+  /**
+   * Call it when no process of the program is left. `epoch`: in which this host has served. `used`: the folder in which the
+   * program ran. If that was another one, this one lacks acknowledged writes, and the pool must never take it as it is.
+   */
+  leave(epoch: number, used = this.#data): void {
+    const state = used === this.#data ? this.#state() : USED;
+    writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${state}`);
   }
 
   /** Renews the note while the program runs, so that the next start knows what somebody has changed since. */

@@ -115,6 +115,10 @@ function start(
   parkMs = 600_000,
   files: ProgramRunnerOptions["files"] = NO_LARGE_FILES,
 ): ProgramRunner {
+  return startWith(program, { clock, parkMs, files });
+}
+
+function startWith(program: string, more: Partial<ProgramRunnerOptions>): ProgramRunner {
   const info = (_: unknown, text?: string): void => {
     if (text === "the program answers") onAnswer();
   };
@@ -123,7 +127,7 @@ function start(
   };
   return new ProgramRunner({
     access,
-    files,
+    files: NO_LARGE_FILES,
     host: "host-a" as NodeId,
     command: `exec '${process.execPath}' -e '${program}'`,
     data: join(root, "data"),
@@ -133,11 +137,12 @@ function start(
     env: {},
     unsetEnv: [],
     start: "takeover",
-    parkMs,
+    parkMs: 600_000,
     isAlone: async () => true,
     isShared: () => false,
-    clock,
+    clock: systemClock,
     log: { info, warn, error: () => undefined },
+    ...more,
   });
 }
 
@@ -587,4 +592,28 @@ test("a standby whose disk cannot keep the data of the program does not take ove
   await until(() => runner.obstacle?.includes("no space left on device") === true);
   access.diskError = null;
   await until(() => runner.obstacle === null);
+});
+
+test("the pool does not take a change of a folder that is old because the program ran in another one", async () => {
+  const serve = async (epoch: number, count: string): Promise<void> => {
+    access.fence = fenceOf(epoch);
+    access.become("primary");
+    expect(await ask("POST")).toBe(count);
+    access.become("standby");
+    await runner.stop();
+    // Each start of the cluster is another process.
+    access = new Access(memory);
+  };
+  runner = start(COUNTER);
+  await serve(1, "1");
+  runner = startWith(COUNTER, { start: "early", isAlone: async () => false });
+  await until(() => runner.program?.state === "answers");
+  await serve(2, "2");
+  const old = new DatabaseSync(join(root, "data", "app.db"));
+  expect(old.prepare("select count(*) as n from t").get()).toEqual({ n: 1 });
+  old.exec("alter table t add b");
+  old.exec("alter table t drop b");
+  old.close();
+  runner = start(COUNTER);
+  await serve(3, "3");
 });
