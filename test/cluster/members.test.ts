@@ -44,6 +44,7 @@ it("each machine dies in turn with its disk and is replaced, and nothing is lost
   const [away, next] = [...nodes.hosts.keys()].filter((host) => host !== primary);
   await nodes.signal(`${away}-member`, "SIGKILL");
   await expect(nodes.command("simulate", "--kill", `${next}`)).rejects.toThrow(/ended with 69: .*writes stop/s);
+  await expect(nodes.command("upgrade", "check")).rejects.toThrow(/ended with 69: .*2 of 3 members of the vault vote/s);
 });
 
 it("a cluster that was stopped moves from a folder to the disks of members, and back", async () => {

@@ -10,6 +10,7 @@ import { configuredCommand, type CommandContext, type CommandOptions } from "../
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { withClient } from "../cluster/with-client.ts";
+import { membersTrouble } from "../vault-reader/ask-members.ts";
 import { FORMATS } from "./format-table.ts";
 import { nodeVersions } from "./node-versions.ts";
 import { planUpgrade, type OwnVersions } from "./upgrade-plan.ts";
@@ -38,7 +39,10 @@ async function run(file: Config, { json }: CheckOptions, context: CommandContext
     records: RECORD_FORMATS,
     configHash: config.hash,
   };
-  const plan = planUpgrade(nodes, await withClient(config, context, poolHeirs), own);
+  const planned = planUpgrade(nodes, await withClient(config, context, poolHeirs), own);
+  // Each step restarts the member of its machine, so the two others must vote.
+  const missing = await membersTrouble(config, context);
+  const plan = { ...planned, inTheWay: [...planned.inTheWay, ...(missing === null ? [] : [missing])] };
   context.print(
     json ? JSON.stringify({ own, formats: FORMATS, nodes, ...plan }) : upgradeText({ own, nodes, plan }, context),
   );

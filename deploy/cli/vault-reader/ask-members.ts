@@ -2,7 +2,7 @@
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeId } from "../../../shared/ids.ts";
-import { memberStates, type MemberState } from "../../../shared/vault/members/member-states.ts";
+import { membersRemark, memberStates, type MemberState } from "../../../shared/vault/members/member-states.ts";
 import type { MemberLink } from "../../../shared/vault/members/member-link.ts";
 import { connectMembers } from "../../../shared/vault/members/open-members.ts";
 import { askFree } from "../../../shared/vault/members/watch-members.ts";
@@ -40,3 +40,14 @@ export const askMembers = async (
         await Promise.race([asked, sleep(context.clock, ANSWER_MS)]);
         return memberStates(members, freeBytes);
       });
+
+/** Returns why the vault could not spare a member now, and what to do; `null`: it could, or it has none. */
+export async function membersTrouble(
+  config: Pick<Config, "vault">,
+  context: Pick<CommandContext, "clock" | "random">,
+): Promise<string | null> {
+  const members = await askMembers(config, context);
+  if (members.length === 0) return null;
+  const { isBad, text, mend } = membersRemark(members);
+  return isBad ? `${text}. To do: ${mend}` : null;
+}
