@@ -21,10 +21,9 @@ describe.concurrent("a mistake is found", () => {
   });
 });
 
-describe("a mistake is found by a nearby test", () => {
-  test.each(NEARBY_MUTATIONS.filter(isTried))("$name", async (mutation) => {
-    expect(await testsThatFind(mutation)).not.toEqual([]);
-  });
+// Outside of a suite, which must not be empty: a share may have none of these.
+test.each(NEARBY_MUTATIONS.filter(isTried))("a nearby test finds this mistake: $name", async (mutation) => {
+  expect(await testsThatFind(mutation)).not.toEqual([]);
 });
 
 test("without the mistakes the same seeds find nothing", () => {
