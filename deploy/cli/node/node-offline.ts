@@ -2,7 +2,7 @@
 import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
-import { membersTrouble } from "../vault-reader/ask-members.ts";
+import { askMembers, membersTrouble } from "../vault-reader/ask-members.ts";
 import { decideNode, NODE, onNode } from "./node-operation.ts";
 import { neededReason } from "./remaining-capacity.ts";
 import type { NodeSnapshot } from "./target-node.ts";
@@ -65,7 +65,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     const needed = isOut || options.last ? null : neededReason(client.config, id, look);
     if (needed !== null)
       throw new HotspareError("HS_DECISION_REFUSED", { reason: `${needed}. With --last it is taken offline anyway` });
-    const missing = await membersTrouble(client.config, context);
+    const missing = membersTrouble(await askMembers(client.config, context));
     if (missing !== null) context.warn(`Before you stop a machine: ${missing}`);
     const outcome = await decideNode(order, { type: "offline", node: id, last: options.last ?? false });
     if (!options.wait) return outcome("in transition", `${id} is going offline`);

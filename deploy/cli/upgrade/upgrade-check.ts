@@ -10,7 +10,7 @@ import { configuredCommand, type CommandContext, type CommandOptions } from "../
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { withClient } from "../cluster/with-client.ts";
-import { membersTrouble } from "../vault-reader/ask-members.ts";
+import { askMembers, membersTrouble } from "../vault-reader/ask-members.ts";
 import { FORMATS } from "./format-table.ts";
 import { nodeVersions } from "./node-versions.ts";
 import { planUpgrade, type OwnVersions } from "./upgrade-plan.ts";
@@ -39,12 +39,19 @@ async function run(file: Config, { json }: CheckOptions, context: CommandContext
     records: RECORD_FORMATS,
     configHash: config.hash,
   };
-  const planned = planUpgrade(nodes, await withClient(config, context, poolHeirs), own);
+  const members = await askMembers(config, context);
+  const machines = new Map([
+    ...config.hosts.map(({ id, control }) => [id, control.host] as const),
+    ...config.proxies.map(({ id, gossip }) => [id, gossip.host] as const),
+  ]);
+  const planned = planUpgrade(nodes, await withClient(config, context, poolHeirs), own, { members, machines });
   // Each step restarts the member of its machine, so the two others must vote.
-  const missing = await membersTrouble(config, context);
+  const missing = membersTrouble(members);
   const plan = { ...planned, inTheWay: [...planned.inTheWay, ...(missing === null ? [] : [missing])] };
   context.print(
-    json ? JSON.stringify({ own, formats: FORMATS, nodes, ...plan }) : upgradeText({ own, nodes, plan }, context),
+    json
+      ? JSON.stringify({ own, formats: FORMATS, nodes, members, ...plan })
+      : upgradeText({ own, nodes, members, plan }, context),
   );
   if (plan.inTheWay.length > 0) throw new HotspareError("HS_UPGRADE_WAITS", { reason: plan.inTheWay.join("; ") });
 }

@@ -9,6 +9,7 @@ import { commonVersion, rangeText, type ProtocolRange } from "../../../shared/wi
 import { adviceForMissingNode } from "../../../host/operations/format-upgrade.ts";
 import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
+import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import type { PoolRow } from "../cluster/pool-row.ts";
 import type { NodeVersions } from "./node-versions.ts";
 
@@ -29,6 +30,8 @@ export type UpgradeStep =
       readonly kind: NodeVersions["kind"];
       readonly serves: readonly string[];
     }
+  /** The member of the vault with this id has to be restarted with the new program. */
+  | { readonly type: "member"; readonly node: string }
   /** The address helper on the machine of this proxy has to be restarted. */
   | { readonly type: "helper"; readonly node: string }
   | { readonly type: "finish"; readonly pool: string; readonly from: number; readonly to: number };
@@ -52,19 +55,52 @@ export interface UpgradePlan {
   readonly inTheWay: readonly string[];
 }
 
+/** What else runs on the machines of the hosts. */
+export interface Beside {
+  readonly members: readonly MemberState[];
+  /** The machine of each node and member, by its id. Absent: it is not known to share one. */
+  readonly machines: ReadonlyMap<string, string>;
+}
+
 export function planUpgrade(
   nodes: readonly NodeVersions[],
   heirs: readonly PoolHeirs[],
   own: OwnVersions,
+  { members, machines }: Beside = { members: [], machines: new Map() },
 ): UpgradePlan {
   const pools = heirs.map(({ pool }) => poolFormat(pool, nodes));
-  const updates = updateSteps(nodes, own);
+  const old = members.filter(({ program = own.program }) => program !== own.program);
+  const restarts = old.map(({ id }) => ({ type: "member", node: id }) as const);
+  const hosts = nodes.flatMap(({ id, kind }) => (kind === "host" ? [id] : []));
+  const updates = byMachine([...updateSteps(nodes, own), ...restarts], machines, hosts);
   const helpers = nodes.filter((node) => node.hasOldHelper).map(({ id }) => ({ type: "helper", node: id }) as const);
   const steps = [...updates, ...helpers, ...pools.flatMap((pool) => finishStep(pool, own))];
   return { pools, steps, inTheWay: obstacles(nodes, pools, { own, heirs, next: steps[0] ?? null }) };
 }
 
-function updateSteps(nodes: readonly NodeVersions[], own: OwnVersions): readonly UpgradeStep[] {
+type NodeStep = Extract<UpgradeStep, { readonly type: "update" | "member" }>;
+
+/**
+ * The processes of a machine usually share their files, and must not go on for long with files that were replaced. So its
+ * proxy and its member follow the last of its hosts, and come first if its hosts are new already.
+ */
+function byMachine(
+  steps: readonly NodeStep[],
+  machines: Beside["machines"],
+  hosts: readonly string[],
+): readonly NodeStep[] {
+  const isHost = (step: NodeStep): boolean => step.type === "update" && step.kind === "host";
+  const placeOf = (step: NodeStep, at: number): number => {
+    const machine = machines.get(step.node);
+    if (isHost(step) || machine === undefined || !hosts.some((id) => machines.get(id) === machine)) return at;
+    const last = steps.findLastIndex((other) => isHost(other) && machines.get(other.node) === machine);
+    return Math.min(at, last + 0.5);
+  };
+  const placed = steps.map((step, at) => ({ step, place: placeOf(step, at) }));
+  return placed.toSorted((one, other) => one.place - other.place).map(({ step }) => step);
+}
+
+function updateSteps(nodes: readonly NodeVersions[], own: OwnVersions): readonly NodeStep[] {
   const old = nodes.filter((node) => isOlder(node, own));
   const steps = old.map(
     (node) => ({ type: "update", node: node.id, kind: node.kind, serves: servedBy(node) }) as const,

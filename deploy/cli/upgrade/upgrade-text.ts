@@ -1,6 +1,7 @@
 /** Formats the output of `hotspare upgrade check` for people. */
 import { createColors } from "picocolors";
 import { rangeOf } from "../../../shared/formats/journal/record-versions.ts";
+import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { FORMATS } from "./format-table.ts";
@@ -10,6 +11,7 @@ import type { OwnVersions, UpgradePlan, UpgradeStep } from "./upgrade-plan.ts";
 export interface UpgradeShown {
   readonly own: OwnVersions;
   readonly nodes: readonly NodeVersions[];
+  readonly members: readonly MemberState[];
   readonly plan: UpgradePlan;
 }
 
@@ -27,7 +29,7 @@ export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours
   ].join("\n\n");
 }
 
-function nodeTable({ nodes, own }: UpgradeShown): string {
+function nodeTable({ nodes, own, members }: UpgradeShown): string {
   const rows = nodes.map((node) => [
     node.id,
     roleText(node),
@@ -38,7 +40,18 @@ function nodeTable({ nodes, own }: UpgradeShown): string {
     node.configHash === null ? null : node.configHash === own.configHash ? "same" : "another",
     safeText(remarkOn(node, own)),
   ]);
-  return plainTable(["node", "role", "program", "Node.js", "protocol", "records", "configuration", "remarks"], rows);
+  const ofMembers = members.map(({ id, program = null, problem }) => [
+    id,
+    "member of the vault",
+    program && safeText(program),
+    null,
+    null,
+    null,
+    null,
+    safeText(problem ?? ""),
+  ]);
+  const titles = ["node", "role", "program", "Node.js", "protocol", "records", "configuration", "remarks"];
+  return plainTable(titles, [...rows, ...ofMembers]);
 }
 
 /** More names would hide the other columns. */
@@ -83,8 +96,7 @@ function stepLines(steps: readonly UpgradeStep[]): string {
 }
 
 /** A host loads the files of its threads only when it needs them. */
-const SHARED_FILES =
-  "stop a host before you replace its files, also for a proxy that shares them; update that proxy right after the host";
+const SHARED_FILES = "stop a host before you replace its files, also if you replace them for a proxy";
 
 function stepText(step: UpgradeStep): string {
   switch (step.type) {
@@ -92,6 +104,8 @@ function stepText(step: UpgradeStep): string {
       const handsOver = step.serves.length === 0 ? "" : ` (hands over ${step.serves.join(", ")} as it stops)`;
       return `${step.node}: stop it with SIGTERM${handsOver}, then start the new program: hotspare ${step.kind} --id ${step.node}`;
     }
+    case "member":
+      return `${step.node}: restart its member of the vault with the new program: hotspare member --id ${step.node}`;
     case "helper":
       return `${step.node}: restart the address helper on its machine: systemctl restart hotspare-addresses@${step.node}`;
     case "finish":

@@ -42,11 +42,7 @@ export const askMembers = async (
       });
 
 /** Returns why the vault could not spare a member now, and what to do; `null`: it could, or it has none. */
-export async function membersTrouble(
-  config: Pick<Config, "vault">,
-  context: Pick<CommandContext, "clock" | "random">,
-): Promise<string | null> {
-  const members = await askMembers(config, context);
+export function membersTrouble(members: readonly MemberState[]): string | null {
   if (members.length === 0) return null;
   const { isBad, text, mend } = membersRemark(members);
   return isBad ? `${text}. To do: ${mend}` : null;

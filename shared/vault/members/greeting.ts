@@ -28,13 +28,15 @@ const Welcome = Type.Object({
   nonce: Nonce,
   disk: Type.String({ pattern: "^[0-9a-f]{16,64}$" }),
   configuration: Type.Unknown(),
+  /** The version of Hotspare. */
+  program: Type.Optional(Type.String({ maxLength: 64 })),
 });
 const Rejection = Type.Object({ rejected: Type.String({ maxLength: 1024 }) });
 
 export type Greeting = Static<typeof Greeting>;
 
 /** What a member says of itself. */
-export interface Welcome extends Pick<Static<typeof Welcome>, "key" | "nonce" | "disk"> {
+export interface Welcome extends Pick<Static<typeof Welcome>, "key" | "nonce" | "disk" | "program"> {
   /** `null`: its disk is new, and does not vote. */
   readonly configuration: Configuration | null;
 }

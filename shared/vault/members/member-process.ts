@@ -7,6 +7,7 @@ import type { Address } from "../../net/address.ts";
 import type { Sockets } from "../../net/sockets.ts";
 import { unsuitable } from "../data-failure.ts";
 import { directoryIo } from "../directory/directory-io.ts";
+import { programVersion } from "../../runtime/program-version.ts";
 import type { MembersPlace } from "../members-place.ts";
 import { followMember } from "./follow-members.ts";
 import { MemberServer, type MemberServerOptions } from "./member-server.ts";
@@ -14,7 +15,7 @@ import { Member } from "./member.ts";
 import { connectMembers } from "./open-members.ts";
 import { DamagedLog } from "./segment-log.ts";
 
-export interface MemberProcessOptions extends Omit<MemberServerOptions, "cluster" | "member"> {
+export interface MemberProcessOptions extends Omit<MemberServerOptions, "cluster" | "program" | "member"> {
   readonly place: MembersPlace;
   /** Where the member keeps its part of the vault. */
   readonly folder: string;
@@ -39,7 +40,7 @@ export async function startMember(options: MemberProcessOptions): Promise<() => 
     );
     options.die(error);
   };
-  const server = new MemberServer({ ...options, cluster: place.cluster, member, die });
+  const server = new MemberServer({ ...options, cluster: place.cluster, program: programVersion(), member, die });
   const address = await sockets.listen(server, listen, "the vault's member");
   const others = connectMembers(place, { clock, random }).filter((link) => link.member !== id);
   const stopping = new AbortController();

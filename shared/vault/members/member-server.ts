@@ -15,6 +15,8 @@ import type { Member, Received } from "./member.ts";
 export interface MemberServerOptions {
   readonly id: NodeId;
   readonly cluster: string;
+  /** The version of Hotspare. */
+  readonly program: string;
   readonly member: Member;
   readonly keys: KeyRing;
   readonly clock: Clock;
@@ -90,7 +92,7 @@ export class MemberServer extends Server implements BoundServer {
   }
 
   #welcome(head: object, channel: Channel, from: string): boolean {
-    const { id, cluster, keys, random, member, log } = this.#options;
+    const { id, cluster, keys, random, member, log, program } = this.#options;
     const verdict = judgeGreeting(head, { cluster, to: id }, keys);
     const key = "key" in verdict ? keys.accepted(verdict.key) : null;
     if (!("greeting" in verdict) || key === null) {
@@ -102,7 +104,8 @@ export class MemberServer extends Server implements BoundServer {
     const nonce = newNonce(random);
     const { asking, answering } = sessionKeys(key, [verdict.greeting.nonce, nonce]);
     channel.signWith(answering);
-    channel.send({ key: key.id, nonce, disk: member.disk, configuration: member.configuration } satisfies Welcome);
+    const { disk, configuration } = member;
+    channel.send({ key: key.id, nonce, disk, configuration, program } satisfies Welcome);
     channel.verifyWith(asking);
     return true;
   }

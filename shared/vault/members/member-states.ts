@@ -12,6 +12,8 @@ export interface MemberState {
   readonly problem: string | null;
   /** Free space on its disk; `null`: unknown. */
   readonly freeBytes: number | null;
+  /** Its version of Hotspare. Absent: it is silent. */
+  readonly program?: string;
 }
 
 /** If no majority has so much room, hosts refuse writes. */
@@ -29,7 +31,8 @@ export function memberStates(
         return { id, state: "silent", problem: problem ?? "it does not answer", freeBytes: null } as const;
       const votes = present?.disks.some(({ disk }) => disk === welcome.disk) ?? false;
       const state = votes ? "votes" : welcome.configuration === null ? "new" : "replaced";
-      return { id, state, problem: null, freeBytes: freeBytes.get(id) ?? null } as const;
+      const { program } = welcome;
+      return { id, state, problem: null, freeBytes: freeBytes.get(id) ?? null, ...(program && { program }) } as const;
     })
     .toSorted((one, other) => (one.id < other.id ? -1 : 1));
 }

@@ -202,3 +202,31 @@ describe("the obstacles of an upgrade include", () => {
     expect(plan(...nodes).inTheWay).toEqual([`host-b: pool main: ${unfit}`]);
   });
 });
+
+describe("the plan of an upgrade goes machine by machine", () => {
+  const ids = ["host-a", "host-b", "proxy-1", "proxy-2", "proxy-9"];
+  const machines = new Map(ids.map((id, at) => [id, at === 4 ? "alone" : `machine ${at % 2}`]));
+  const member = (id: string, program: string) =>
+    ({ id: id as NodeId, state: "votes", problem: null, freeBytes: null, program }) as const;
+  const proxies = ["proxy-1", "proxy-2", "proxy-9"].map((id) => proxy(id, OLD));
+  const order = (nodes: readonly NodeVersions[], members: readonly ReturnType<typeof member>[]): readonly string[] =>
+    planUpgrade(nodes, [heirsOf(nodes, true)], OWN, { members, machines }).steps.flatMap((step) =>
+      step.type === "finish" ? [] : `${step.type === "member" ? "member " : ""}${step.node}`,
+    );
+
+  test("a proxy and a member follow the host whose files they may share", () => {
+    const members = [member("host-a", "0.1.9"), member("host-b", "0.1.9")];
+    expect(order([primary("host-a", OLD), host("host-b", {}, OLD), ...proxies], members).join(", ")).toBe(
+      "host-b, proxy-2, member host-b, host-a, proxy-1, member host-a, proxy-9",
+    );
+  });
+
+  test("a machine that was begun is finished before the next one", () => {
+    expect(order([primary("host-a", OLD), host("host-b", {}), ...proxies], [])[0]).toBe("proxy-2");
+  });
+
+  test("a member that somebody forgot to restart is still to do", () => {
+    const members = [member("host-a", OWN.program), member("host-b", "0.1.9")];
+    expect(order([primary("host-a"), host("host-b", {})], members)).toEqual(["member host-b"]);
+  });
+});
