@@ -25,18 +25,10 @@ import {
   type Writer,
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
-import {
-  holdersOf,
-  isCutOff,
-  proxyAt,
-  reportOf,
-  stepHolders,
-  unableFor,
-  type HolderEvent,
-} from "../core/addresses/step-holders.ts";
+import { holdersOf, reportOf, stepHolders, whyMoved, type HolderEvent } from "../core/addresses/step-holders.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers } from "./address-movers.ts";
-import { isTaken, isUsable, problemOf, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
+import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
 
@@ -143,21 +135,8 @@ export class AddressKeeper {
 
   status(): readonly AddressStatus[] {
     const states = this.#movers?.states() ?? new Map<string, string>();
-    const nowMs = this.#options.clock.monotonicMs();
-    const isAlone = isCutOff(this.#state, nowMs, this.#rules);
-    return this.#addresses.map(({ ip, on, pool }) => {
-      const [address, holder] = [bareIp(ip), this.#holders.get(bareIp(ip)) ?? null];
-      // When all proxies start, several may ask for an address. A late one then hears the machine of the first.
-      const isAnswer = holder !== null && holder !== this.#options.self && isTaken(states.get(address));
-      const told = isAnswer ? null : problemOf(states, address, on);
-      const problem = told === null && isAlone ? problemOf(new Map([[address, "alone"]]), address, on) : told;
-      // A machine that finishes connections hears the next holder.
-      const rival = holder === this.#options.self ? rivalOf(states.get(address)) : null;
-      const rivalProxy = rival === null ? null : proxyAt(this.#state, rival);
-      const unable = unableFor(this.#state, address, nowMs, this.#rules);
-      const more = { ...(rivalProxy !== null && { rivalProxy }), ...(unable.length > 0 && { unable }) };
-      return { ip, on, pool, holder, problem, rival, ...more };
-    });
+    const known = { states, holders: this.#holders, state: this.#state, rules: this.#rules };
+    return addressStatuses(this.#addresses, known, this.#options.clock.monotonicMs());
   }
 
   /** Returns the addresses whose connections must end although this proxy goes on: an operator took it offline. */
@@ -354,7 +333,10 @@ export class AddressKeeper {
     }));
     const { memory, events } = addressEvents(this.#told, sights, nowMs);
     this.#told = memory;
-    for (const event of events) this.#options.onEvent(event);
+    for (const event of events) {
+      const cause = whyMoved(this.#state, event, nowMs, this.#rules);
+      this.#options.onEvent(cause === null ? event : { ...event, cause });
+    }
   }
 
   #send(): void {

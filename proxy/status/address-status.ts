@@ -1,9 +1,42 @@
 /** What a proxy shows of the floating addresses, and the words for what its helper says. Pure. */
+import type { OwnedAddress } from "../../shared/config/floating-addresses.ts";
 import type { NodeId } from "../../shared/ids.ts";
+import { bareIp } from "../../shared/net/floating-ip.ts";
+import type { HolderRules, HolderState } from "../core/addresses/holder-state.ts";
+import { isCutOff, proxyAt, unableFor, unheardProxies } from "../core/addresses/step-holders.ts";
 import type { AddressStatus as ToldAddress } from "./status-view.ts";
 
 /** Proxies of this version say whether there is a rival. */
 export type AddressStatus = ToldAddress & { readonly holder: NodeId | null; readonly rival: string | null };
+
+interface Known {
+  /** As the helper or the commands said them, by address. */
+  readonly states: ReadonlyMap<string, string>;
+  readonly holders: ReadonlyMap<string, NodeId>;
+  readonly state: HolderState;
+  readonly rules: HolderRules;
+}
+
+export function addressStatuses(
+  addresses: readonly OwnedAddress[],
+  { states, holders, state, rules }: Known,
+  nowMs: number,
+): readonly AddressStatus[] {
+  const isAlone = isCutOff(state, nowMs, rules);
+  return addresses.map(({ ip, on, pool }) => {
+    const [address, holder] = [bareIp(ip), holders.get(bareIp(ip)) ?? null];
+    // When all proxies start, several may ask for an address. A late one then hears the machine of the first.
+    const isAnswer = holder !== null && holder !== rules.self && isTaken(states.get(address));
+    const told = isAnswer ? null : problemOf(states, address, on);
+    const problem = told === null && isAlone ? problemOf(new Map([[address, "alone"]]), address, on) : told;
+    // A machine that finishes connections hears the next holder.
+    const rival = holder === rules.self ? rivalOf(states.get(address)) : null;
+    const rivalProxy = rival === null ? null : proxyAt(state, rival);
+    const [unable, unheard] = [unableFor(state, address, nowMs, rules), unheardProxies(state, address, nowMs, rules)];
+    const others = { ...(unable.length > 0 && { unable }), ...(unheard.length > 0 && { unheard }) };
+    return { ip, on, pool, holder, problem, rival, ...(rivalProxy !== null && { rivalProxy }), ...others };
+  });
+}
 
 const USABLE: ReadonlySet<string> = new Set(["free", "held", "shared", "checking"]);
 
@@ -16,7 +49,7 @@ export const rivalOf = (state: string | undefined): string | null =>
   /^held:(.+)$/.exec(state ?? "")?.[1]?.replaceAll("-", ":") ?? null;
 
 /** Returns whether another machine answered when this one asked for the address. */
-export const isTaken = (state: string | undefined): boolean => /^(?:(?:free|checking):)?taken:/.test(state ?? "");
+const isTaken = (state: string | undefined): boolean => /^(?:(?:free|checking):)?taken:/.test(state ?? "");
 
 /** Returns what is wrong with the address at this machine; `null`: nothing. */
 export const troubleOf = ({

@@ -44,7 +44,7 @@ interface Told {
  * @param chosen the view of the cluster that is shown; @param views all that answered, this one included.
  */
 export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly ClusterAddress[] {
-  return (chosen.addresses ?? []).map(({ ip, on, pool, holder: named, unable = [] }) => {
+  return (chosen.addresses ?? []).map(({ ip, on, pool, holder: named, unable = [], unheard = [] }) => {
     const told = views.flatMap(({ self = "", addresses = [] }) =>
       addresses.filter((address) => address.ip === ip).map((found) => ({ proxy: self, ...found })),
     );
@@ -60,6 +60,7 @@ export function clusterAddresses(chosen: Told, views: readonly Told[]): readonly
       pool,
       holder,
       claimants,
+      ...(unheard.length > 0 && { unheard }),
       doubted: told.filter((one) => believed(one.holder) !== holder).map(({ proxy }) => proxy),
       able: told.filter(({ problem }) => problem === null).map(({ proxy }) => proxy),
       problems: [...problems, ...heard.map((proxy) => ({ proxy, reason: SAID_THERE }))],

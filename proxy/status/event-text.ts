@@ -89,12 +89,12 @@ export function eventText(event: ChangeEvent): EventText {
 
 const whyText = (cause: string | null): string => (cause ? `: ${causeText(cause, "its last host")}` : "");
 
-function addressText({ address, from, holder, reason }: AddressEvent): EventText {
+function addressText({ address, from, holder, reason, cause }: AddressEvent): EventText {
   if (holder === null) {
     const why = reason === null ? "" : `. This machine cannot have it: ${reason}`;
     return told("bad", `no proxy has the address ${address}${why}`);
   }
-  if (holder !== from) return told("ok", `${holder} has the address ${address}`);
+  if (holder !== from) return told("ok", `${holder} has the address ${address}${cause ? `, because ${cause}` : ""}`);
   return reason === null
     ? told("ok", `this machine has no problem with the address ${address} any more`)
     : told("bad", `this machine has a problem with the address ${address}: ${reason}`);

@@ -21,6 +21,8 @@ export interface AddressEvent {
   readonly holder: NodeId | null;
   /** What is wrong at this proxy's machine; `null`: nothing, or another proxy has taken the address. */
   readonly reason: string | null;
+  /** Why the last holder has lost it to another proxy. Absent: it has not, or an older proxy tells this. */
+  readonly cause?: string;
 }
 
 interface Seen<Value> {

@@ -12,6 +12,8 @@ export const SILENT_MS = 200;
 export const REFUSED_MS = 2 * BEAT_MS;
 /** The same for a proxy whose beats have recently come late, as on a busy machine. */
 export const MAX_SILENT_MS = 1000;
+/** People hear of missing beats after this time. By then gossip has noticed a proxy that is gone. */
+export const UNHEARD_MS = 10_000;
 /** The gap that a proxy expects of another one at first: it does not know yet how busy the machines are. */
 export const FIRST_GAP_MS = 500;
 /** How long after its last beat a stopping proxy still gets the packets of its connections. */

@@ -3,6 +3,7 @@
  * `claims` say which addresses the proxy holds now. Pure.
  */
 import type { NodeId } from "../../../shared/ids.ts";
+import type { AddressEvent } from "./address-events.ts";
 import { allowedAlone, evenMove, presentHolders, wantedHolders, type Member } from "./choose-holders.ts";
 import {
   BEAT_MS,
@@ -14,6 +15,7 @@ import {
   PASSING_MS,
   SILENT_MS,
   silentLimitMs,
+  UNHEARD_MS,
   type AddressClaim,
   type HolderFitness,
   type HolderPeer,
@@ -243,6 +245,31 @@ export const unableFor = (state: HolderState, address: string, nowMs: number, ru
   membersOf(state, nowMs, rules)
     .filter(({ id, fitness }) => id !== rules.self && !fitness.leaving && !fitness.able.includes(address))
     .map(({ id }) => id);
+
+/** Returns the other proxies whose beats have been missing for so long that no busy machine explains it. */
+export const unheardProxies = (state: HolderState, address: string, nowMs: number, rules: HolderRules): NodeId[] =>
+  rules.proxies.filter((id) => {
+    const sinceMs = state.peers.get(id)?.heardMs ?? state.knownMs.get(address) ?? nowMs;
+    return id !== rules.self && nowMs - sinceMs >= UNHEARD_MS;
+  });
+
+/** Returns why the last holder has lost an address to another proxy, as far as this one knows; `null`: it has not. */
+export function whyMoved(
+  state: HolderState,
+  { address, from, holder }: Pick<AddressEvent, "address" | "from" | "holder">,
+  nowMs: number,
+  rules: HolderRules,
+): string | null {
+  if (from === null || holder === null || from === holder) return null;
+  const last = membersOf(state, nowMs, rules).find(({ id }) => id === from);
+  const peer = state.peers.get(from);
+  if (last?.fitness.leaving ?? peer?.report.leaving) return `${from} stops, is offline or accepts no connections`;
+  if (last === undefined) return peer?.isRefused ? `the process of ${from} has ended` : `${from} sends no beats`;
+  if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
+  if (!last.fitness.routed) return `${from} has no host for some pool`;
+  const hasOthers = [...last.claims.keys()].some((other) => other !== address);
+  return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, as on a busy machine`;
+}
 
 /** Returns this proxy and all that it hears, in the order of the configuration. */
 function membersOf(state: HolderState, nowMs: number, { self, proxies }: HolderRules): readonly Member[] {

@@ -1,7 +1,7 @@
 /** A floating address that no proxy has, one that a machine could not take over, and one that is used twice. Pure. */
 import { addressAdvice, rivalAdvice } from "../address-advice.ts";
-import { rivalText, type AddressRival, type ClusterAddress } from "../address-view.ts";
-import { bad, sentence, step, warn, type Finding, type Step } from "./finding.ts";
+import { rivalText, SAID_THERE, type AddressRival, type ClusterAddress } from "../address-view.ts";
+import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, warning, type FindingLine } from "./finding-line.ts";
 import type { Around, JudgedView } from "./judged-view.ts";
 
@@ -11,7 +11,7 @@ export const STILL_ROUTED =
   "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 
-export const addressFindings = ({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] => [
+export const addressFindings = ({ addresses, proxies, self }: JudgedView, around: Around): readonly Finding[] => [
   ...addresses.flatMap((address) => [
     ...disputed(address),
     ...address.rivals.map((rival) => usedTwice(address, rival)),
@@ -19,6 +19,7 @@ export const addressFindings = ({ addresses, proxies }: JudgedView, around: Arou
       ? [...stranded(address, proxies, around), unheld(address, proxies)]
       : [...heldOffline(address, proxies), ...unable(address)]),
   ]),
+  ...withoutBeats(addresses, proxies, self),
   ...proxies.filter(({ hasOldHelper }) => hasOldHelper).map(({ id }) => oldHelper(id)),
 ];
 
@@ -40,6 +41,24 @@ function disputed({ ip, holder, claimants, doubted }: ClusterAddress): readonly 
   return [{ ...finding, lines: [warning(SUBJECT, text, LET_BEATS_PASS)] }];
 }
 
+/** Gossip arrives and beats do not. A proxy with another configuration may not know of any address yet. */
+function withoutBeats(
+  addresses: JudgedView["addresses"],
+  proxies: JudgedView["proxies"],
+  self: string | undefined,
+): readonly Finding[] {
+  const own = proxies.find(({ id }) => id === self);
+  const unheard = new Set(addresses.flatMap((address) => address.unheard ?? []));
+  const living = proxies.filter(
+    ({ id, health, configHash }) => unheard.has(id) && health === "up" && configHash === own?.configHash,
+  );
+  if (living.length === 0 || addresses.some((address) => disputed(address).length > 0)) return [];
+  const text = `${self} gets no beats from ${namesOf(living)}`;
+  const harm = "Proxies that do not hear one another may each take the same address, which breaks connections";
+  const line = warning(SUBJECT, `${text}. ${harm}`, LET_BEATS_PASS);
+  return [{ ...warn(`${text}.`, `${harm}.`, stepOf(LET_BEATS_PASS, "")), lines: [line] }];
+}
+
 function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {
   const { proxy, hardware, other } = rival;
   const machine = other === undefined ? `with the hardware address ${hardware}` : `of ${other}`;
@@ -57,8 +76,9 @@ const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
   problems.map(({ proxy, reason }) => {
     const advice = addressAdvice({ ip, on, proxy, reason });
     const why = `The machine of ${proxy} cannot have it: ${reason}.`;
+    const because = reason === SAID_THERE ? "" : sentence(reason);
     const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ip} over: ${reason}`, advice);
-    return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, reason)), lines: [line] };
+    return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, because)), lines: [line] };
   });
 
 /** An offline proxy hands its addresses over only if another one can take them. */

@@ -42,3 +42,19 @@ test("an offline proxy that nobody could relieve of an address must not be stopp
   const [finding] = findings("proxy-2", { id: "proxy-2", health: "up", offline: "taken offline by ann" });
   expect(finding).toMatchObject({ tone: "warn", headline: "proxy-2 is offline, and still has 10.0.0.100/32." });
 });
+
+test("a proxy that gets gossip from another one, but no beats, says that UDP is blocked", () => {
+  const found = (second: object) => {
+    const proxies = [
+      { id: "proxy-1", health: "up", configHash: "x" },
+      { id: "proxy-2", configHash: "x", ...second },
+    ];
+    const addresses = [{ ...ADDRESS, problems: [], holder: "proxy-1", unheard: ["proxy-2"] }];
+    return addressFindings({ self: "proxy-1", addresses, proxies } as unknown as JudgedView, UNDER_SYSTEMD);
+  };
+  expect(found({ health: "up" })).toMatchObject([
+    { headline: "proxy-1 gets no beats from proxy-2.", steps: [{ order: expect.stringContaining("Allow UDP") }] },
+  ]);
+  expect(found({ health: "down" })).toEqual([]);
+  expect(found({ health: "up", configHash: "without addresses" })).toEqual([]);
+});

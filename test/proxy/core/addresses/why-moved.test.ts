@@ -1,0 +1,34 @@
+import { expect, test } from "vitest";
+import type { NodeId } from "../../../../shared/ids.ts";
+import { newHolderState, type HolderReport, type HolderState } from "../../../../proxy/core/addresses/holder-state.ts";
+import { stepHolders, unheardProxies, whyMoved } from "../../../../proxy/core/addresses/step-holders.ts";
+
+const [FIRST, SECOND] = ["proxy-1", "proxy-2"] as NodeId[] as [NodeId, NodeId];
+const address = "10.0.0.100";
+const RULES = { self: FIRST, proxies: [FIRST, SECOND], addresses: [address] };
+const WELL: HolderReport = { ready: true, routed: true, leaving: false, shares: [], able: [address], claims: [] };
+const MOVE = { address, from: SECOND, holder: FIRST };
+
+const heard = (report: Partial<HolderReport>): HolderState =>
+  stepHolders(newHolderState(0), { type: "beat", from: SECOND, report: { ...WELL, ...report } }, 0, RULES);
+
+test.each<[string, HolderState, number]>([
+  ["proxy-2 stops, is offline or accepts no connections", heard({ leaving: true }), 0],
+  ["proxy-2 sends no beats", heard({}), 2000],
+  ["the process of proxy-2 has ended", stepHolders(heard({}), { type: "refused", proxy: SECOND }, 0, RULES), 200],
+  ["the machine of proxy-2 cannot have it", heard({ able: [] }), 0],
+  ["proxy-2 has no host for some pool", heard({ routed: false }), 0],
+  ["proxy-1 missed the beats of proxy-2, as on a busy machine", heard({}), 0],
+])("an address has moved because %s", (cause, state, nowMs) => {
+  expect(whyMoved(state, MOVE, nowMs, RULES)).toBe(cause);
+});
+
+test("the first holder of an address needs no reason", () => {
+  expect(whyMoved(heard({}), { ...MOVE, from: null }, 0, RULES)).toBeNull();
+});
+
+test("a proxy counts as unheard only after a long silence, also if it never sent a beat", () => {
+  const fresh = stepHolders(newHolderState(0), { type: "tick" }, 0, RULES);
+  for (const state of [fresh, heard({})])
+    expect([5000, 10_000].map((nowMs) => unheardProxies(state, address, nowMs, RULES))).toEqual([[], [SECOND]]);
+});
