@@ -2,7 +2,7 @@
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { bad, step, type Finding } from "../status/findings/finding.ts";
 import { findings } from "../status/findings/findings.ts";
-import { UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
+import { asSeen, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import { isWork } from "../../shared/wire/work.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
@@ -28,9 +28,6 @@ export function noticesOf(
   const all = findings({ ...status, untold: [] }, { ...UNDER_SYSTEMD, startCommand }).filter(
     ({ tone }) => tone !== "ok",
   );
-  const others = status.proxies.filter(({ id }) => id !== status.self);
-  // Several proxies seldom fail at once. The others may serve, and know nothing of what this one sees.
-  const isAlone = others.length > 1 && others.every(({ health }) => health === "down");
   const moving = status.pools.filter(({ state }) => state === "taking-over");
   const working = moving.flatMap(({ id, trouble }) => (isWork(trouble) ? [longWork(id, trouble)] : []));
   const found = [...working, ...all.filter(({ tone }) => tone !== "moving")].map(
@@ -38,8 +35,7 @@ export function noticesOf(
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = headline.slice(0, MAX_ABOUT);
-      const seen = isAlone ? `${status.self} may be cut off from the others, and sees: ${headline}` : headline;
-      return { about, headline: seen, detail, steps, isBad, rank, lastsMs };
+      return { about, headline: asSeen(headline, status), detail, steps, isBad, rank, lastsMs };
     },
   );
   return { found, isMoving: moving.length > working.length };

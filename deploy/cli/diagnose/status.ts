@@ -24,6 +24,7 @@ import { formatAddress } from "../../../shared/net/address.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { isServedElsewhere } from "../../../proxy/status/findings/reach-findings.ts";
+import { mayBeCutOff } from "../../../proxy/status/findings/judged-view.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
 
@@ -32,6 +33,7 @@ interface StatusOptions extends CommandOptions {
 }
 
 const WATCH_MS = 1000;
+const CUT_OFF = "Only one proxy answers, so this machine may be cut off while the others serve";
 const CLEAR = "\u001B[H\u001B[2J";
 
 export function statusCommand(command: Command, context: CommandContext): void {
@@ -128,7 +130,8 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
   const reason = [`its state is ${state}`, elsewhere ?? trouble, onlyAtText(unserved)]
     .filter((text) => text !== null)
     .join(": ");
-  throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason });
+  const doubt = mayBeCutOff(status) ? `. ${CUT_OFF}` : "";
+  throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason: `${reason}${doubt}` });
 }
 
 /** Clients of an address that no proxy has reach nothing, however well the pools are. */

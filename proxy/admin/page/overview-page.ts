@@ -11,6 +11,7 @@ import { addressTable } from "./address-table.ts";
 import { backupTable } from "./backup-table.ts";
 import type { Finding } from "../../status/findings/finding.ts";
 import { findings } from "../../status/findings/findings.ts";
+import { asSeen } from "../../status/findings/judged-view.ts";
 import { isActive, type Around } from "../../status/findings/judged-view.ts";
 import { happenings, type Happening, type PastOperation } from "./happenings.ts";
 import { html, type Html } from "./html.ts";
@@ -55,7 +56,8 @@ export function overviewPage({
   startCommand,
 }: PageParts): string {
   const waitingMs = (pool: string): number | null => unservedMs(pool, { events, nowMs });
-  const [worst, ...others] = findings(status, { waitingMs, startCommand }) as readonly [Finding, ...Finding[]];
+  const [first, ...others] = findings(status, { waitingMs, startCommand }) as readonly [Finding, ...Finding[]];
+  const worst = first.tone === "bad" ? { ...first, headline: asSeen(first.headline, status) } : first;
   const past = happenings(events, operations);
   return livePage({
     tone: worst.tone,

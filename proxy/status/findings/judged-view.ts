@@ -31,3 +31,18 @@ export const UNDER_SYSTEMD: Around = {
 export const isActive = ({ exported = null }: PoolStatus): boolean => exported === null;
 
 export const isSilent = ({ health, offline = null }: HostStatus): boolean => health === "down" && offline === null;
+
+interface Viewer {
+  readonly self?: string | null;
+  readonly proxies: readonly Pick<ProxyNodeStatus, "id" | "health">[];
+}
+
+/** Several proxies seldom fail at once. The others may serve, and know nothing of what this one sees. */
+export function mayBeCutOff({ proxies }: Pick<Viewer, "proxies">): boolean {
+  const down = proxies.filter(({ health }) => health === "down").length;
+  return down > 1 && down === proxies.length - 1;
+}
+
+/** Returns a headline with that reservation, if it is needed. */
+export const asSeen = (headline: string, viewer: Viewer): string =>
+  mayBeCutOff(viewer) ? `${viewer.self} may be cut off from the others, and sees: ${headline}` : headline;

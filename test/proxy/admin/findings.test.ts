@@ -378,7 +378,7 @@ test("the status page names first a floating address that no proxy has, and why 
   };
   const [finding] = findings({ ...status, addresses: [address] });
   expect(finding).toMatchObject({ tone: "bad", headline: "No proxy has the address 10.0.0.100/24." });
-  expect(finding?.steps[0]).toMatchObject({ because: "the helper is gone" });
+  expect(finding?.steps[0]).toMatchObject({ because: "The helper is gone." });
   expect(pageOf({ ...status, addresses: [address] })).toContain("Floating addresses");
   expect(pageOf(status)).not.toContain("Floating addresses");
 });
@@ -471,4 +471,15 @@ test("a pool whose server hangs is not served, and the first step moves it", () 
     .heard(A, report(A, { ...serving, program: { state: "answers" }, workerProblem }));
   expect(statusOf(world).pools[0]?.state).toBe("failing");
   expect(first(world)).toMatchObject({ tone: "bad", steps: [{ command: "hotspare switchover --pool main" }] });
+});
+
+test("the page of a proxy that hears neither of two others says that it may be cut off", () => {
+  const status = statusOf(followed());
+  const pools = status.pools.map((pool) => ({ ...pool, state: "waiting", primary: null, next: null }));
+  const page = (health: string): string => {
+    const others = ["proxy-8", "proxy-9"].map((id) => ({ ...status.proxies[0], id, health }));
+    return pageOf({ ...status, pools, proxies: [{ ...status.proxies[0], health: "up" }, ...others] } as typeof status);
+  };
+  expect(page("down")).toContain(`${status.self} may be cut off from the others, and sees:`);
+  expect(page("up")).not.toContain("cut off");
 });
