@@ -186,6 +186,13 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in less than 14 days"
           runbook: docs/monitoring.md#certificate-expires
+      - alert: HotspareCertificateExpired
+        expr: hotspare_certificate_expiry_timestamp_seconds < time()
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} has expired"
+          runbook: docs/monitoring.md#certificate-expired
       - alert: HotspareRequestsParked
         expr: hotspare_proxy_parked_requests > 0
         for: 30s

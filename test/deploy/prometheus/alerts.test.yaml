@@ -459,6 +459,24 @@ tests:
                 summary: "A certificate of a expires in less than 14 days",
                 runbook: "docs/monitoring.md#certificate-expires",
               }
+  - name: a certificate ends after ten minutes
+    interval: 1m
+    input_series:
+      - {
+          series: 'hotspare_certificate_expiry_timestamp_seconds{instance="a", job="hotspare-proxies", cluster="shop", section="public"}',
+          values: "600x20",
+        }
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: HotspareCertificateExpired
+        exp_alerts: []
+      - eval_time: 13m
+        alertname: HotspareCertificateExpired
+        exp_alerts:
+          - exp_labels:
+              { instance: "a", job: "hotspare-proxies", cluster: "shop", section: "public", severity: "critical" }
+            exp_annotations:
+              { summary: "A certificate of a has expired", runbook: "docs/monitoring.md#certificate-expired" }
   - name: a certificate of a year
     interval: 1m
     input_series:
