@@ -4,6 +4,7 @@
  * were alone on its machine.
  */
 import { randomBytes } from "node:crypto";
+import { once } from "node:events";
 import { copyFileSync, cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:https";
 import { join } from "node:path";
@@ -306,6 +307,18 @@ describe("the doctor's first advice helps when", () => {
       stranger?.listen(nodes.hosts.get("host-b")?.control, "127.0.0.1", () => resolve(null)),
     );
     await follow("host-a", /^host-b: at its control address .* a process that is not a host answers/);
+  });
+
+  test("a web server has the public port of a proxy", async () => {
+    await nodes.signal("proxy-1", "SIGTERM");
+    const web = createServer().listen(Number(new URL(nodes.url("proxy-1")).port), "127.0.0.1");
+    await once(web, "listening");
+    const advice = (await errorsAt("proxy-1")).map(({ text, mend }) => `${text}: ${mend}`).join("\n");
+    await new Promise((resolve) => web.close(resolve));
+    nodes.start("proxy-1");
+    expect(advice).toMatch(/^proxy-1: another program seems to listen at .* and stop it/m);
+    expect(advice).not.toContain("tls.admin");
+    await contentAt("proxy-1");
   });
 
   test("an old copy of the vault was put back", async () => {

@@ -234,6 +234,9 @@ function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorF
   // Its admin listener is as silent.
   if (refusal?.cause === "silent" && (unreached !== null || LATE.test(refusal.reason))) return refused;
   const admin = own.has(id) ? (status.proxies.find((one) => one.id === id)?.reason ?? null) : null;
+  // A firewall may refuse connections, too, but not those to the admin address from its own machine.
+  if (refusal?.cause === "silent" && THERE.test(refusal.reason) && THERE.test(admin ?? ""))
+    return [...refused, strangerAt(id, advertise)];
   return [
     ...refused,
     ...(unreached === null ? [] : [blocked(id, advertise, unreached)]),
@@ -242,6 +245,14 @@ function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorF
       : [passingError(SUBJECT, `${id} does not answer as it should at its admin address: ${admin}`, STRANGER)]),
   ];
 }
+
+/** The proxy does not run, and yet somebody accepts connections where its clients come. */
+const strangerAt = (id: string, advertise: Address): FindingLine =>
+  passingError(
+    SUBJECT,
+    `${id}: another program seems to listen at ${formatAddress(advertise)} (listen)`,
+    `find it on that machine with ss -ltnp "sport = ${advertise.port}", and stop it, unless it is a load balancer for ${id}`,
+  );
 
 const STRANGER =
   "if `admin` or tls.admin was changed in the file, restart the proxy. Otherwise check which process listens there, and the certificate of tls.admin";
