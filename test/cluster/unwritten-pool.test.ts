@@ -7,7 +7,7 @@ import { hotspare } from "../deploy/console.ts";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
 
-test("a file that lacks only an added pool counts as the same configuration", async () => {
+test("a file that lacks only an added pool counts as the same configuration, and commands know that pool", async () => {
   const nodes = await Nodes.make({ hosts: 2, proxies: 1 });
   onTestFinished(() => nodes.end());
   nodes.startAll();
@@ -21,4 +21,7 @@ test("a file that lacks only an added pool counts as the same configuration", as
   const { out } = await run("status");
   expect(out).toContain("later");
   expect(out).not.toContain("another configuration");
+  await until(async () => (await run("jobs", "--pool", "later")).code === 0, { everyMs: 200 });
+  for (const words of [["jobs"], ["undo", "--at", "1 second ago", "--dry-run"]])
+    expect((await run(...words)).err).toContain("name a pool with --pool; it has main, later");
 });

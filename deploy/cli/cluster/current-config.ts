@@ -1,5 +1,6 @@
 /** Returns the present configuration of the cluster: this copy of the file with the operators' decisions, if a host answers. */
 import type { Config } from "../../../shared/config/settings/config.ts";
+import { isHotspareError } from "../../../shared/errors.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { withClient } from "./with-client.ts";
 
@@ -9,4 +10,14 @@ export async function currentConfig(file: Config, context: CommandContext): Prom
     await client.snapshot();
     return client.config;
   });
+}
+
+/** The same for a command that also works on a machine without the secret or certificates. */
+export async function currentConfigIfKnown(file: Config, context: CommandContext): Promise<Config> {
+  try {
+    return await currentConfig(file, context);
+  } catch (error) {
+    if (!isHotspareError(error)) throw error;
+    return file;
+  }
 }

@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
+import { currentConfigIfKnown } from "../cluster/current-config.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { socketsIfUsable } from "../cluster/command-networks.ts";
 import { plainTable } from "../terminal/plain-table.ts";
@@ -30,7 +31,8 @@ export function supportCommand(command: Command, context: CommandContext): void 
   configuredCommand(command, context, run, example);
 }
 
-async function run(config: Config, options: SupportOptions, context: CommandContext): Promise<void> {
+async function run(file: Config, options: SupportOptions, context: CommandContext): Promise<void> {
+  const config = await currentConfigIfKnown(file, context);
   const to = options.to ?? defaultName(config, context);
   const sockets = await socketsIfUsable(config, context);
   const files = await supportFiles({ config, sockets, logs: options.logs ?? null }, context);

@@ -14,6 +14,7 @@ import type { LoadedApp } from "../../../host/app/app.ts";
 import { entriesFor, type SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { foldName, withoutComments } from "../../../host/store/sqlite/sql-tokens.ts";
 import { lockDataFolder } from "../../../host/platform/data-lock.ts";
+import { currentConfigIfKnown } from "../cluster/current-config.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
   INSTALLED,
@@ -73,7 +74,9 @@ const gather = (table: string, before: readonly string[] = []): readonly string[
 
 async function run(file: string, options: ImportOptions, context: CommandContext): Promise<void> {
   if (options.schema) return printSchema(file, options, context);
-  const config = loadConfig(options.config, context.env);
+  const written = loadConfig(options.config, context.env);
+  const isWritten = options.pool === undefined || written.pools.some((one) => one.id === options.pool);
+  const config = isWritten ? written : await currentConfigIfKnown(written, context);
   const id = choosePool(config, options.pool);
   const pool = config.pools.find((found) => found.id === id);
   assert(pool !== undefined, "the chosen pool is configured");

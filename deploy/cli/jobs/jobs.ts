@@ -76,6 +76,8 @@ export function jobsCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(client: ClusterClient, options: JobsOptions, { print }: CommandContext): Promise<void> {
+  // The file may lack a pool that a command has added.
+  await client.snapshot();
   const pool = choosePool(client.config, options.pool);
   const given = new Map(Object.entries(options));
   const change = CHANGES.map(([word]) => word).find((word) => given.has(keyOf(word)));

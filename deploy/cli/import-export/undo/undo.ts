@@ -6,6 +6,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { Option, type Command } from "commander";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
+import { currentConfigIfKnown } from "../../cluster/current-config.ts";
 import { choosePool } from "../../cluster/choose-pool.ts";
 import { readNames } from "../../cluster/operation.ts";
 import { safeText } from "../../terminal/safe-text.ts";
@@ -101,7 +102,8 @@ export function undoCommand(command: Command, context: CommandContext): void {
   configuredCommand(withPool(command), context, run, 'hotspare undo --at "10 minutes ago" --table orders --dry-run');
 }
 
-async function run(config: Config, options: UndoOptions, context: CommandContext): Promise<void> {
+async function run(written: Config, options: UndoOptions, context: CommandContext): Promise<void> {
+  const config = await currentConfigIfKnown(written, context);
   const pool = choosePool(config, options.pool);
   const data = config.pools.find(({ id }) => id === pool)?.data ?? null;
   if (data !== null) await requirePrimaryHere(pool, config, context);
