@@ -77,6 +77,10 @@ export const unreadableData = (data: string, name: string, kept: string): string
 export const foreignData = (data: string, aside: string): string =>
   `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them. ${OTHER_SERVER}`;
 
+/** @param used where a program runs that started in advance, beside another host or program. */
+export const unusedData = (data: string, used: string): string =>
+  `with start: early it runs in ${used}, because hosts share this machine. So ${data} is old, and the pool ignores changes there. For a migration by hand, first run the cluster once without start: early`;
+
 /** After a change of `data`. @param files what the pool has. */
 export const movedData = (data: string, files: readonly string[]): string =>
   `${data} is a new folder for this pool, which has put its ${filesText(files.length)} there. ${OTHER_SERVER}`;

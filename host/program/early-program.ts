@@ -7,7 +7,7 @@ import { sleep } from "../../shared/clock.ts";
 import { reasonOf } from "../../shared/errors.ts";
 import type { ProgramReport } from "../../shared/wire/program-report.ts";
 import type { Db } from "../store/sqlite/db.ts";
-import { asideData } from "./data-news.ts";
+import { asideData, unusedData } from "./data-news.ts";
 import { EarlyFolder, isBusy } from "./data/early-folder.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import { beforeReplacing } from "./process/other-writers.ts";
@@ -87,7 +87,7 @@ export class EarlyProgram {
 
   /** Ends the work of this object. Returns the program with the data of the pool; `null`: it has to start anew. */
   async take(): Promise<StartedProgram | null> {
-    const { log } = this.#options;
+    const { log, data } = this.#options;
     this.#over.abort();
     await this.#ended;
     const running = this.#running;
@@ -99,6 +99,7 @@ export class EarlyProgram {
       if (problem !== null) throw new Error(problem);
       this.#published.keep(folder.path);
       log.info({ port: running.process.port }, "the program that started in advance has the data of the pool");
+      if (folder.path !== data) log.warn({ reason: unusedData(data, folder.path) }, "the program has another folder");
       const { process } = running;
       return { process, folder: running.early.release(), health: this.#health, startMs: this.#startMs, mark };
     } catch (error) {

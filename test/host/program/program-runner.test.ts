@@ -123,7 +123,7 @@ function startWith(program: string, more: Partial<ProgramRunnerOptions>): Progra
     if (text === "the program answers") onAnswer();
   };
   const warn = (fields: unknown, text?: string): void => {
-    if (text?.includes("from outside")) notices.push((fields as { readonly reason: string }).reason);
+    if (/from outside|another folder/.test(text ?? "")) notices.push((fields as { readonly reason: string }).reason);
   };
   return new ProgramRunner({
     access,
@@ -609,6 +609,7 @@ test("the pool does not take a change of a folder that is old because the progra
   runner = startWith(COUNTER, { start: "early", isAlone: async () => false });
   await until(() => runner.program?.state === "answers");
   await serve(2, "2");
+  expect(notices.join()).toContain("is old, and the pool ignores changes there");
   const old = new DatabaseSync(join(root, "data", "app.db"));
   expect(old.prepare("select count(*) as n from t").get()).toEqual({ n: 1 });
   old.exec("alter table t add b");
