@@ -116,6 +116,8 @@ export class WorkerClient implements WorkerPool {
       if (!Array.isArray(query) || typeof query[0] !== "string")
         throw misuse(`statement ${at + 1} is neither a text nor a list that begins with one. ${WITH_VALUES}`);
       const [sql, ...parameters] = query;
+      if (isSecondStatement(sql, parameters[0]))
+        throw misuse(`statement ${at + 1} has another statement as its value. Pass each as an argument: ...statements`);
       const reason = strayObject(sql, parameters);
       if (reason !== null) throw new HotspareError("HS_WRITE_DENIED", { reason });
     }
@@ -176,3 +178,7 @@ export class WorkerClient implements WorkerPool {
 const WITH_VALUES = "A statement with values is a list: [sql, value, …]";
 
 const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MISUSE", { reason });
+
+/** A statement without any placeholder takes no value, so SQLite would refuse this anyway. */
+const isSecondStatement = (sql: string, value: unknown): boolean =>
+  typeof value === "string" && STATEMENT.test(value) && !/[?:@$]/.test(sql);

@@ -31,6 +31,9 @@ it("a worker's call that begins with its statement names the missing first argum
     await expect(client.write(first, "insert into t values (1)")).rejects.toThrow("pool.write(null, sql)");
   await expect(client.write(null, (() => 1) as never)).rejects.toThrow("pass statements, and no function");
   await expect(client.write(null, [["select ?", 1]] as never)).rejects.toThrow("is a list of statements");
+  await expect(client.write(null, ["delete from t", "delete from u"])).rejects.toThrow(
+    "another statement as its value",
+  );
   expect(sent).toEqual([]);
   for (const key of ["delete order 7", "update stock", "insert into cart 7"]) void client.write(key, "delete from t");
   await vi.waitFor(() => expect(sent).toHaveLength(3));
