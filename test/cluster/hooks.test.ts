@@ -32,6 +32,7 @@ test("a hook refuses a switchover, and is not asked when the primary is killed",
   await until(() => told().includes("primary host-a 1 "));
 
   writeFileSync(veto, "");
+  expect(await nodes.command("switchover", "--dry-run")).toContain("unless a before-handover hook refuses");
   const refusal = "hooks[1] refuses it: it ended with exit code 1: the backup runs";
   await expect(nodes.command("switchover", "--to", "host-b")).rejects.toThrow(refusal);
   expect(await nodes.report("host-a")).toMatchObject({ role: "primary", serving: true, epoch: 1 });

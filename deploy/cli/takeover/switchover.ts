@@ -44,6 +44,10 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
     const refused = refusedWrites(order.snapshot, pool);
     const pause = refused === null ? `writes would wait for about ${pauseMs} ms` : stillRefusedText(refused);
+    const hooks = config.hooks.some(
+      ({ on, pools }) => on.includes("before-handover") && (pools?.includes(pool) ?? true),
+    );
+    const unless = hooks ? " unless a before-handover hook refuses, which a dry run does not call" : "";
     const rows = hosts.map(({ host, unfit, slot, lagMs }) => [
       host,
       host === successor ? "would serve" : unfit === null ? "fit" : "cannot take over",
@@ -68,7 +72,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       })),
       agreed: { from },
       dryRun: {
-        text: `${plainTable(["host", "is", "slot", "lag", "because"], rows)}\n\npool ${pool} would move from ${from} to ${successor}; ${pause}. ${UNCHANGED}`,
+        text: `${plainTable(["host", "is", "slot", "lag", "because"], rows)}\n\npool ${pool} would move from ${from} to ${successor}${unless}; ${pause}. ${UNCHANGED}`,
         result: { pool, from, ...answer, pauseMs, ...(refused !== null && { writesRefused: refused }) },
       },
     };
