@@ -53,7 +53,7 @@ export async function claimPlace({ vault, backup, to, cluster, isEncrypted, rand
     throw unusable(
       to,
       found === null
-        ? "the backups that were there are gone. Is the disk mounted? If they were deleted on purpose, name another folder or prefix"
+        ? "the backups that were there are gone, as this machine sees it. Is the disk mounted, and do all hosts share it? If they were deleted on purpose, name another folder or prefix"
         : "it has other backups than before. Is the right disk mounted?",
     );
   const mark: Mark = found ?? {

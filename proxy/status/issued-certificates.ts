@@ -31,7 +31,7 @@ const CURES: readonly Cure[] = [
   },
   {
     reason: /cannot be reached/,
-    mend: "let the proxies open connections to the authority, and check tls.public.acme.directory",
+    mend: "let the proxies open connections to the authority, and check tls.public.acme.directory: they try again by themselves",
   },
   { reason: /rateLimited|rate limit|too many/i, mend: "wait: the proxies try again by themselves" },
   { reason: /\bCAA\b/, mend: "allow the authority in the CAA entry of the domain" },

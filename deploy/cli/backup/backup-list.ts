@@ -62,7 +62,11 @@ function textOf({ to, pools, problem }: Place): string {
   return plainTable(
     [to, "from", "until"],
     pools.flatMap(({ pool, fromMs, untilMs, gaps }) =>
-      [fromMs, ...gaps.map((gap) => gap.untilMs)].map((ms, at) => [pool, time(ms), time(gaps[at]?.fromMs ?? untilMs)]),
+      [fromMs, ...gaps.map((gap) => gap.untilMs)].map((ms, at) => {
+        const endMs = gaps[at]?.fromMs ?? untilMs;
+        // The beginning is rounded up to a second, and may thus lie after the last commit.
+        return [pool, time(ms), time(endMs && Math.max(endMs, ms ?? 0))];
+      }),
     ),
   );
 }

@@ -354,7 +354,9 @@ export function unreachableError(hosts: readonly HostReply[]): HotspareError {
   const reasons = new Set(hosts.map(({ reason: because }) => because));
   const [common] = hosts.length > 1 && reasons.size === 1 ? reasons : [];
   const reason = common ?? hosts.map(({ host, reason: because }) => `${host.id}: ${because}`).join("; ");
-  return new HotspareError("HS_UNREACHABLE", { what: "any host", address, reason });
+  const isStopped = hosts.every(({ reason: because }) => because?.includes("ECONNREFUSED"));
+  const advice = isStopped ? ". Start the cluster first" : "";
+  return new HotspareError("HS_UNREACHABLE", { what: "any host", address, reason: `${reason}${advice}` });
 }
 
 const isTransient = (error: unknown): boolean =>

@@ -32,7 +32,7 @@ export const poolForget: CommandOperation = {
     const { pool } = order;
     requireForgettable(order);
     const decided = await decideOnPool(isLost(order) ? await exported(order) : order, { type: "pool-forget", pool });
-    const text = `pool ${pool} is forgotten. Its folder pools/${pool} stays in the vault. Running nodes delete the pool from their copies of the configuration`;
+    const text = `pool ${pool} is forgotten. Its folder pools/${pool} stays in the vault. Running nodes delete the pool from their copies of the configuration where they may write them, and ignore it elsewhere`;
     return poolOutcome(pool, decided, "forgotten", text);
   },
 };

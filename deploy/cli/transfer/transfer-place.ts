@@ -2,7 +2,7 @@
  * Finds the folder of the pool to copy, in another vault or in a copy of one. Checks only names; `transfer-source.ts`
  * checks the contents.
  */
-import { statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { HotspareError } from "../../../shared/errors.ts";
 import { parsePoolId, type PoolId } from "../../../shared/ids.ts";
@@ -30,6 +30,8 @@ export interface PlaceOptions {
   readonly vaultPlace: string;
 }
 
+const MAX_NAMES = 10;
+
 /** @throws {HotspareError} HS_USAGE if there is none, or it is in this cluster's own vault; HS_ID_INVALID. */
 export function findTransferPlace({ from, fromPool, pool, vaultPlace }: PlaceOptions): TransferPlace {
   const real = nearestExistingFolder(from);
@@ -40,8 +42,11 @@ export function findTransferPlace({ from, fromPool, pool, vaultPlace }: PlaceOpt
     ? placeOf(real, fromPool ?? pool)
     : placeOf(dirname(dirname(real)), parsePoolId(basename(real)));
   if (fromPool !== null && place.pool !== fromPool) throw unusable(from, `it is pool ${place.pool}, not ${fromPool}`);
-  if (!isFolder(place.folder))
-    throw unusable(from, `there is no folder ${place.folder}. If the pool has another id there, name it with --pool`);
+  if (!isFolder(place.folder)) {
+    const others = readdirSync(dirname(place.folder)).slice(0, MAX_NAMES).join(", ");
+    const advice = `If the pool has another id there, name it with --pool${others === "" ? "" : `. It has: ${others}`}`;
+    throw unusable(from, `there is no folder ${place.folder}. ${advice}`);
+  }
   const own = nearestExistingFolder(resolve(withoutKey(vaultPlace)));
   if (isInside(place.folder, own)) {
     throw unusable(from, "it is in this cluster's own vault. Attach it without --from");

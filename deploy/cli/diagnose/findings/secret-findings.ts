@@ -47,5 +47,5 @@ function mendOf({ source, isFile, isKeyInvalid }: SecretFacts): string {
   if (!isFile) return `set the variable ${source} to the key of the other machines: 32 bytes or more, in hex or base64`;
   return isKeyInvalid
     ? `copy ${source} from another machine; if none has a valid one, delete it, and run hotspare init for a new one`
-    : `run chmod 600 on ${source}, owned by the user of the nodes; if it is missing, copy it from another machine`;
+    : `give ${source} to the user of the nodes with chown, and run chmod 600 on it; if it is missing, copy it from another machine`;
 }
