@@ -69,12 +69,13 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
   const answer = { killed: [...killed], pools, entries, addresses, members, doubts };
   context.print(options.json ? JSON.stringify(answer) : forecastText(pools, texts));
   const unserved = pools.find(({ failsOver, successor }) => failsOver && successor === null);
-  if (unserved)
-    throw new HotspareError("HS_POOL_UNSERVED", { pool: unserved.pool, reason: "no host would take it over" });
+  if (unserved) throw unservedThen(unserved.pool, "no host would take it over");
   const stopped = pools.find(({ primary, failsOver }) => failsOver || primary !== null);
-  if (stopped && members.stops.length > 0)
-    throw new HotspareError("HS_POOL_UNSERVED", { pool: stopped.pool, reason: members.text ?? "" });
+  if (stopped && members.stops.length > 0) throw unservedThen(stopped.pool, members.text ?? "");
 }
+
+const unservedThen = (pool: string, reason: string): HotspareError =>
+  new HotspareError("HS_POOL_UNSERVED", { pool, reason }, { message: `Pool ${pool} would not be served: ${reason}` });
 
 interface Forecasts extends LossForecast {
   readonly addresses: readonly AddressForecast[];
