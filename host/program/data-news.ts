@@ -35,7 +35,7 @@ export interface AsideData {
 }
 
 /** A folder that somebody has changed after a kill or a restart of the machine. */
-export function asideData({ data, aside, changed }: AsideData): string {
+export function asideData({ data, aside, changed }: AsideData, host: string): string {
   // The last rows may be in the log alone.
   const names = [...new Set(changed.map((name) => databaseOf(aside, name) ?? name))];
   const databases = names.filter((name) => databaseOf(aside, name) !== null);
@@ -46,10 +46,17 @@ export function asideData({ data, aside, changed }: AsideData): string {
     databases.length === 0 ? `cp -r ${aside}/. ${data}` : `tar -C ${aside}${except} -cf - . | tar -C ${data} -xf -`;
   const commands = names.length === databases.length ? restore : [...restore, copy];
   const run = commands.map((command) => `\`${command}\``).join(" and ");
-  const way = `A chown alone counts as a change, too. To replace the pool's data by these files, run ${run}. That drops every write that they lack. If the program does not answer, stop the cluster first`;
+  const way = `A chown alone counts as a change, too. To replace the pool's data by these files, let ${host} serve the pool, and run on its machine ${run}. That drops every write that they lack. If the program does not answer, stop the cluster first`;
+  return `somebody has changed ${changedText(data, changed)} while the program did not run. After a crash, a restart of the machine or a takeover the folder may lack acknowledged writes, so the pool continues with its own data. The changed files are in ${aside}. ${way}`;
+}
+
+/** The same on a standby, which leaves the files where they are. */
+export const standbyData = ({ data, changed, host }: Omit<AsideData, "aside"> & { readonly host: string }): string =>
+  `somebody has changed ${changedText(data, changed)} on the machine of ${host}, but another host has served the pool since. So the pool continues with its own data. To make a change count, stop all hosts, make it on the last primary, and start the others only when that host serves`;
+
+function changedText(data: string, changed: readonly string[]): string {
   const [first = ""] = changed;
-  const what = changed.length === 1 ? join(data, first) : `${changed.length} files in ${data}, such as ${first},`;
-  return `somebody has changed ${what} while the program did not run. After a crash, a restart of the machine or a takeover the folder may lack acknowledged writes, so the pool continues with its own data. The changed files are in ${aside}. ${way}`;
+  return changed.length === 1 ? join(data, first) : `${changed.length} files in ${data}, such as ${first},`;
 }
 
 /** Files that somebody has moved over databases in use, and which the pool could not take. */

@@ -9,6 +9,7 @@ import type { ProgramReport } from "../../shared/wire/program-report.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { asideData, unusedData } from "./data-news.ts";
 import { EarlyFolder, isBusy } from "./data/early-folder.ts";
+import type { LeftFolder } from "./data/left-folder.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import { beforeReplacing } from "./process/other-writers.ts";
 import { ProgramHealth, type ProgramHealthOptions } from "./process/program-health.ts";
@@ -30,6 +31,13 @@ export interface StartedProgram {
   readonly mark: string;
 }
 
+interface Running {
+  readonly process: ProgramProcess;
+  readonly early: EarlyFolder;
+  /** Ends the notes that this host uses the folder. */
+  readonly used: AbortController;
+}
+
 export type EarlyProgramOptions = ProgramRunnerOptions & Pick<ProgramHealthOptions, "failures">;
 
 const FOLLOW_MS = 200;
@@ -37,6 +45,8 @@ const FOLLOW_MS = 200;
 const FOLLOW_PART = 0.5;
 const FOLLOW_BYTES = 4 * 1024 * 1024;
 const LOOK_MS = 10;
+/** In the place of an epoch: the folder may lack writes, so the pool never takes it as somebody leaves it. */
+const STANDBY = 0;
 /** At a takeover the program may write by itself for so long, before it starts anew. */
 const LOCKED_MS = 2000;
 
@@ -46,25 +56,16 @@ export class EarlyProgram {
   readonly #health: ProgramHealth;
   readonly #over = new AbortController();
   readonly #ended: Promise<void>;
-  #running: { readonly process: ProgramProcess; readonly early: EarlyFolder } | null = null;
+  #running: Running | null = null;
   #startMs: number | null = null;
+  /** Files that somebody has changed in the folder of the configuration since this host used it. */
   #changed: readonly string[];
+  readonly #left: LeftFolder;
 
-  readonly #onCopied: () => void;
-
-  /**
-   * @param changed files that somebody has changed in the folder of the configuration since this host used it. `onCopied`:
-   * called when that folder has a copy of the pool.
-   */
-  constructor(
-    options: EarlyProgramOptions,
-    published: PublishedFolder,
-    changed: readonly string[] = [],
-    onCopied: () => void = () => undefined,
-  ) {
-    this.#onCopied = onCopied;
+  constructor(options: EarlyProgramOptions, published: PublishedFolder, left: LeftFolder) {
     this.#options = options;
-    this.#changed = changed;
+    this.#left = left;
+    this.#changed = left.changedSince(0, true);
     this.#published = published;
     this.#health = new ProgramHealth(options);
     this.#ended = this.#keep();
@@ -100,7 +101,8 @@ export class EarlyProgram {
       this.#published.keep(folder.path);
       log.info({ port: running.process.port }, "the program that started in advance has the data of the pool");
       if (folder.path !== data) log.warn({ reason: unusedData(data, folder.path) }, "the program has another folder");
-      const { process } = running;
+      const { process, used } = running;
+      used.abort();
       return { process, folder: running.early.release(), health: this.#health, startMs: this.#startMs, mark };
     } catch (error) {
       log.warn({ reason: reasonOf(error) }, "the program starts anew");
@@ -143,7 +145,7 @@ export class EarlyProgram {
 
   /** Runs the program once. Returns why it ended; `null`: the pool has nothing to start it with. */
   async #live(signal: AbortSignal): Promise<string | null> {
-    const { access, command, name, env, unsetEnv, clock, log } = this.#options;
+    const { access, command, data, name, env, unsetEnv, clock, log } = this.#options;
     // In parts, because the host answers nobody while it writes one. `null`: there is more.
     const follow = (db: Db): number | null => (this.#published.follow(db, FOLLOW_BYTES) ? versionOf(db) : null);
     let version: number | null = null;
@@ -151,7 +153,7 @@ export class EarlyProgram {
       await this.#published.fetch();
       version = await access.read({ type: "local" }, follow).catch(() => 0);
     }
-    if (version === null || version === 0 || access.serving) return null;
+    if (version === null || version === 0 || access.serving || this.#mayBeTaken()) return null;
     this.#startMs = null;
     this.#health.started();
     const path = await this.#copy();
@@ -159,8 +161,11 @@ export class EarlyProgram {
     const early = new EarlyFolder(path, version);
     const run = `${name}-${clock.monotonicMs()}`;
     const { onLine } = this.#health;
-    const process = await ProgramProcess.start({ command, data: path, run, env, unsetEnv, clock, onLine });
-    this.#running = { process, early };
+    const noted = path === data && { endNote: this.#left.endNote };
+    const process = await ProgramProcess.start({ command, data: path, run, env, unsetEnv, clock, onLine, ...noted });
+    const used = new AbortController();
+    this.#running = { process, early, used };
+    if (noted) void this.#left.noteUse(STANDBY, { clock, log, signal: used.signal });
     const answers = untilAnswers(process, { access, health: this.#health, clock }).then(() => {
       this.#startMs = this.#health.answered();
       log.info({ port: process.port, ms: Math.round(this.#startMs) }, "the program answers, in advance of a takeover");
@@ -170,6 +175,13 @@ export class EarlyProgram {
     // It goes on for a moment after the program has ended.
     followed.catch(() => undefined);
     return await Promise.race([ended, followed, answers.then(() => followed)]);
+  }
+
+  /** If the last primary serves again, the pool takes what somebody has changed there. A copy would replace that. */
+  #mayBeTaken(): boolean {
+    const { access, host } = this.#options;
+    const { fence } = access;
+    return this.#changed.length > 0 && fence !== null && (fence.owner === host || fence.epoch <= this.#left.epoch);
   }
 
   /** Resolves at a takeover. */
@@ -202,16 +214,16 @@ export class EarlyProgram {
    * and one of them may serve with it.
    */
   async #copy(): Promise<string> {
-    const { data, folder, isAlone } = this.#options;
+    const { data, folder, host, isAlone } = this.#options;
     const path = (await isAlone()) && (await this.#isFree(data)) ? data : join(folder, "early");
     const changed = path === data ? await this.#published.different(data, this.#changed) : [];
     beforeReplacing(path, this.#options.log);
     const aside = await this.#published.copyTo(path, changed);
     if (path === data) {
       this.#changed = [];
-      this.#onCopied();
+      this.#left.enter();
     }
-    if (aside !== null && changed.length > 0) this.#health.noticed(asideData({ data, aside, changed }));
+    if (aside !== null && changed.length > 0) this.#health.noticed(asideData({ data, aside, changed }, host));
     return path;
   }
 
@@ -227,7 +239,15 @@ export class EarlyProgram {
     const running = this.#running;
     this.#running = null;
     if (running === null) return;
+    running.used.abort();
     await running.process.stop();
-    running.early.release().close();
+    const folder = running.early.release();
+    folder.close();
+    if (folder.path !== this.#options.data) return;
+    try {
+      this.#left.leave(STANDBY);
+    } catch (error) {
+      this.#options.log.info({ reason: reasonOf(error) }, "the host cannot note how it leaves the data of the program");
+    }
   }
 }

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import type { FastifyBaseLogger } from "fastify";
 import { sleep, type Clock } from "../../shared/clock.ts";
+import type { NodeId } from "../../shared/ids.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
@@ -27,6 +28,7 @@ interface Following {
 export interface OpenFolderOptions extends Following {
   /** Folder with the program's data on this machine. */
   readonly data: string;
+  readonly host: NodeId;
   readonly left: LeftFolder;
   readonly health: Pick<ProgramHealth, "noticed" | "isBack">;
   readonly log: Pick<FastifyBaseLogger, "warn">;
@@ -94,7 +96,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     const isForeign = !published.isOwn(data) && !isShared();
     const aside = published.moveTo(data, changed);
     if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
-    else if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }));
+    else if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }, options.host));
   } else if (!existsSync(data))
     throw new Error(`there is no folder ${data}. Create it, with the data of the program if it has any`);
   else published.own(data);

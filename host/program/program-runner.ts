@@ -6,7 +6,6 @@ import { join } from "node:path";
 import type { FastifyBaseLogger } from "fastify";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
-import { dataFailure } from "../../shared/vault/data-failure.ts";
 import type { PoolConfig } from "../../shared/config/settings/config.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { ProgramReport } from "../../shared/wire/program-report.ts";
@@ -21,7 +20,7 @@ import { folderScanner } from "./folder-scanner.ts";
 import { LoadedProgram } from "./loaded-program.ts";
 import { KnownStarts } from "./known-starts.ts";
 import { LeftFolder } from "./data/left-folder.ts";
-import { followInParts, openFolder } from "./open-folder.ts";
+import { openFolder } from "./open-folder.ts";
 import { MANY_FAILURES, nextHosts, ProgramFailures, type NextHosts } from "./process/program-failures.ts";
 import { ProgramHealth } from "./process/program-health.ts";
 import { diagnoseProgram } from "./process/diagnose-program.ts";
@@ -36,6 +35,7 @@ import { reportFolder } from "./report-folder.ts";
 import { PublishedFolder } from "./data/published-folder.ts";
 import { ReplacedBlocks } from "./tables/replaced-blocks.ts";
 import type { StoredAnswer } from "./tables/stored-answers.ts";
+import { StandbyCopy } from "./standby-copy.ts";
 import { untilAnswers } from "./process/until-answers.ts";
 import { watchFolder } from "./watch-folder.ts";
 
@@ -67,8 +67,6 @@ export interface ProgramRunnerOptions extends FolderUse {
 /** Before another host gets the pool, requests have so long to end. */
 const FINISH_MS = 5000;
 const FOLLOW_MS = 200;
-/** A standby tries again so often whether its disk has room by now. */
-const FULL_MS = 2000;
 
 export class ProgramRunner implements PrimaryTask {
   readonly folder: string;
@@ -91,9 +89,7 @@ export class ProgramRunner implements PrimaryTask {
   #stop: AbortController | null = null;
   #ended: Promise<void> = Promise.resolve();
   readonly #starts: KnownStarts;
-  #isFollowing = false;
-  /** Why the disk of this standby cannot keep the data of the program. */
-  #copyFailure: string | null = null;
+  readonly #copy: StandbyCopy;
   /** Since this host began to serve, or the program last ran for long. */
   #failures = 0;
   readonly #allFailures: ProgramFailures;
@@ -110,12 +106,14 @@ export class ProgramRunner implements PrimaryTask {
     this.#allFailures = new ProgramFailures(options.clock);
     this.#health = new ProgramHealth({ ...options, failures: this.#allFailures });
     this.#starts = new KnownStarts(options);
+    const isWanted = (): boolean => !this.#isStopped && this.#awaited === null && this.#early === null;
+    this.#copy = new StandbyCopy({ ...options, published: this.#published, left: this.#left, isWanted });
     access.on("primary", () => this.resume());
     access.on("standby", () => {
       this.#end();
       void this.#ended.then(() => this.#startEarly());
     });
-    access.on("change", () => void this.#follow());
+    access.on("change", () => void this.#copy.follow());
     this.#startEarly();
   }
 
@@ -125,9 +123,7 @@ export class ProgramRunner implements PrimaryTask {
     if (start === "takeover" || this.#isStopped || this.#awaited !== null || isStarted) return;
     const options = { ...this.#options, failures: this.#allFailures };
     if (start === "loaded") return void (this.#loaded = new LoadedProgram({ ...options, endNote: this.#left.endNote }));
-    const changed = this.#left.changedSince(0, true);
-    // The program may run in another folder. Then the next takeover still has to know what somebody has changed in this one.
-    this.#early = new EarlyProgram(options, this.#published, changed, () => this.#left.enter());
+    this.#early = new EarlyProgram(options, this.#published, this.#left);
   }
 
   /** Ends what this host does for the program, while another one may serve. */
@@ -155,13 +151,15 @@ export class ProgramRunner implements PrimaryTask {
 
   /** A standby without the data would start the program, fail, and give the pool up again. */
   get obstacle(): string | null {
-    return this.#awaited === null ? (this.#copyFailure ?? this.#published.lack) : null;
+    return this.#awaited === null ? (this.#copy.failure ?? this.#published.lack) : null;
   }
 
   get program(): ProgramReport | null {
     if (this.#awaited !== null) return { ...this.#health.report, starts: this.#starts.all };
     const { failed } = this.#health.failed;
-    return (this.#early ?? this.#loaded)?.report ?? (failed === undefined ? null : { state: "fails", failed });
+    const report = (this.#early ?? this.#loaded)?.report ?? (failed === undefined ? null : { state: "fails", failed });
+    const { notice } = this.#copy;
+    return notice === null ? report : { state: "fails", ...report, notice };
   }
 
   /** Why no request may write now: the server would do it, and nobody could keep it. */
@@ -190,6 +188,7 @@ export class ProgramRunner implements PrimaryTask {
     this.#awaited = awaited();
     this.#failures = 0;
     this.#health.begins();
+    this.#copy.forget();
     this.#ended = this.#ended.then(() => this.#keep(stop.signal));
   }
 
@@ -374,27 +373,5 @@ export class ProgramRunner implements PrimaryTask {
     const beganMs = clock.monotonicMs();
     await untilAnswers(program, { access, health, clock });
     log.info({ port: program.port, ms: Math.round(clock.monotonicMs() - beganMs) }, "the program answers");
-  }
-
-  /** Keeps the data of the program ready on a standby. */
-  async #follow(): Promise<void> {
-    const { access, clock, log } = this.#options;
-    if (this.#isStopped || this.#isFollowing || this.#awaited !== null || this.#early !== null) return;
-    this.#isFollowing = true;
-    await sleep(clock, FOLLOW_MS);
-    this.#isFollowing = false;
-    if (this.#awaited !== null || access.serving) return;
-    try {
-      await followInParts({ access, clock, published: this.#published }, () => this.#awaited === null);
-      if (this.#published.version > 0) this.#published.holds(this.#options.data);
-      this.#copyFailure = null;
-    } catch (error) {
-      const failure = dataFailure(error, this.#options.folder);
-      this.#copyFailure = isHotspareError(failure) ? failure.message : null;
-      // The pool may not change for long.
-      if (this.#copyFailure !== null) clock.after(FULL_MS, () => void this.#follow());
-      // The state has no tables yet, or another one replaces it.
-      log.info({ reason: reasonOf(error) }, "the data of the program is not there yet");
-    }
   }
 }

@@ -20,6 +20,7 @@ export function stuckAtOf({ alarm }: Pick<Alarmed, "alarm">): number | null {
 
 interface Alarmed {
   readonly pool: string;
+  readonly serving?: boolean | undefined;
   readonly alarm: string | null;
   readonly stranded?: readonly Stranded[] | undefined;
   readonly schemaProblem?: string | undefined;
@@ -43,7 +44,7 @@ function failureOf(pool: string, program: ProgramReport | undefined): readonly s
 /** Returns all problems that a host reports for its pools, and what delays it. */
 export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
   pools.flatMap(
-    ({ pool, alarm, stranded = [], schemaProblem, workerProblem, jobs, work, untried, program, shortage }) => [
+    ({ pool, serving, alarm, stranded = [], schemaProblem, workerProblem, jobs, work, untried, program, shortage }) => [
       ...(work === undefined || work.forMs < NOTED_MS ? [] : [`${pool}: it ${workText(work)}`]),
       ...(untried === undefined ? [] : [`${pool}: ${untried}`]),
       ...(schemaProblem === undefined ? [] : [`${pool}: it cannot take over: ${schemaProblem}`]),
@@ -52,6 +53,8 @@ export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
       ...(shortage === undefined || alarm !== null ? [] : [`${pool}: ${shortage}. ${COMES_LAST}`]),
       ...stranded.map((one) => `${pool}: ${strandedText(one)}`),
       ...(workerProblem === undefined ? failureOf(pool, program) : [`${pool}: ${workerProblem}`]),
+      // That of a primary is a remark on its pool.
+      ...(serving === false && program?.notice !== undefined ? [`${pool}: ${program.notice}`] : []),
       // Jobs that no worker runs are no wonder then.
       ...(jobs === undefined || workerProblem !== undefined
         ? []

@@ -46,6 +46,11 @@ export class LeftFolder {
     return `${this.#note}-ended`;
   }
 
+  /** In which this host has last served with the folder; 0: it has not, or a standby's copy is there. */
+  get epoch(): number {
+    return this.#read()?.left ?? 0;
+  }
+
   /**
    * Call it when no process of the program is left. `epoch`: in which this host has served. `used`: the folder in which the
    * program ran. If that was another one, this one lacks acknowledged writes, and the pool must never take it as it is.

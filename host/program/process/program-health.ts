@@ -28,7 +28,8 @@ const SECOND_MS = 1000;
 const SERIES_MS = 60_000;
 /** A program that went on for so long after an error has probably not ended because of it. */
 const UNRELATED_MS = 3000;
-const NOTICE_MS = 24 * 60 * 60_000;
+/** People have so long to read a notice. */
+export const NOTICE_MS = 24 * 60 * 60_000;
 const INTERRUPTED_MS = 1000;
 /** Some requests that may write only search. */
 const SUSPICIOUS = 20;

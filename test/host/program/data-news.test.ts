@@ -29,7 +29,9 @@ test.each([
   if (!changed.some((name) => name.startsWith("shop")))
     for (const end of ["", "-wal", "-shm"]) rmSync(join(aside, `shop.db${end}`));
   if (changed.length === 1 && rows.length === 2) rmSync(join(aside, "uploads"), { recursive: true });
-  const commands = [...asideData({ data, aside, changed }).matchAll(/`([^`]+)`/g)].map(([, command = ""]) => command);
+  const commands = [...asideData({ data, aside, changed }, "host-a").matchAll(/`([^`]+)`/g)].map(
+    ([, command = ""]) => command,
+  );
   for (const command of commands) {
     const [, file, from] = /^sqlite3 (\S+) "\.restore (\S+)"$/.exec(command) ?? [];
     if (file === undefined || from === undefined) {

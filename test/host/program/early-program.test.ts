@@ -10,6 +10,7 @@ import { EarlyProgram, type StartedProgram } from "../../../host/program/early-p
 import { ProgramFailures } from "../../../host/program/process/program-failures.ts";
 import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { completeVersion, programTables, versionOf, writeBlock } from "../../../host/program/tables/program-tables.ts";
+import { LeftFolder } from "../../../host/program/data/left-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { NodeId } from "../../../shared/ids.ts";
@@ -88,7 +89,7 @@ function start({ isAlone = true, does = "", changed = [] as string[] } = {}): Ea
   const options = {
     access: new Access(),
     files: NO_LARGE_FILES,
-    host: "host-b" as NodeId,
+    host: "host-a" as NodeId,
     command: `DO='${does}' exec '${process.execPath}' -e '${PROGRAM}'`,
     data,
     folder: join(root, "program"),
@@ -105,7 +106,8 @@ function start({ isAlone = true, does = "", changed = [] as string[] } = {}): Ea
     failures: new ProgramFailures(systemClock),
   };
   const published = new PublishedFolder(options.folder, { files: NO_LARGE_FILES, folders: [] });
-  early = new EarlyProgram(options, published, changed);
+  const left = Object.assign(new LeftFolder(join(options.folder, "left"), data), { changedSince: () => changed });
+  early = new EarlyProgram(options, published, left);
   return early;
 }
 

@@ -22,6 +22,7 @@ import { PublishedFolder } from "../../../host/program/data/published-folder.ts"
 import { openFolder } from "../../../host/program/open-folder.ts";
 import { completeVersion, programTables, versionOf, writeBlock } from "../../../host/program/tables/program-tables.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
+import type { NodeId } from "../../../shared/ids.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { FakePoolAccess, fenceOf } from "../app/http/fake-pool-access.ts";
 import { NO_LARGE_FILES } from "./no-large-files.ts";
@@ -67,7 +68,8 @@ async function serve(epoch: number, program = "program"): Promise<void> {
   const published = new PublishedFolder(join(root, program), { files: NO_LARGE_FILES, folders: [] });
   const health = { noticed: (text: string) => void notices.push(text), isBack: () => undefined };
   const log = { warn: (fields: unknown) => void notices.push((fields as { reason: string }).reason) };
-  folder = await openFolder({ access, clock: systemClock, published, data, left, health, log, isShared: () => false });
+  const own = { host: "host-a" as NodeId, isShared: () => false };
+  folder = await openFolder({ access, clock: systemClock, published, data, left, health, log, ...own });
 }
 
 function publish(): void {

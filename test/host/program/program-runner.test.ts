@@ -18,7 +18,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import type { PoolFiles } from "../../../host/app/files/pool-files.ts";
 import type { StoredContent } from "../../../host/app/files.ts";
 import type { Consistency, Written } from "../../../host/commit/pool-access.ts";
@@ -33,6 +33,7 @@ import type { Write } from "../../../host/store/store.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, Sha256 } from "../../../shared/ids.ts";
 import { sha256 } from "../../../shared/hash.ts";
+import { alarmsOf } from "../../../shared/wire/stranded.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { quickClock } from "../../quick-clock.ts";
 import { until } from "../../until.ts";
@@ -617,4 +618,62 @@ test("the pool does not take a change of a folder that is old because the progra
   old.close();
   runner = start(COUNTER);
   await serve(3, "3");
+});
+
+describe("somebody changes the folder while its host is stopped", () => {
+  const ownFence = (epoch: number) => ({ ...fenceOf(epoch), owner: "host-a" as NodeId });
+  const insert = (): void => {
+    const byHand = new DatabaseSync(join(root, "data", "app.db"));
+    byHand.exec("insert into t values (7)");
+    byHand.close();
+  };
+  async function stop(): Promise<void> {
+    await runner.stop();
+    access = new Access(memory);
+  }
+  beforeEach(async () => {
+    access.fence = ownFence(1);
+    runner = start(COUNTER);
+    access.become("primary");
+    await ask("POST");
+    await stop();
+  });
+
+  test("the pool takes the change from its last primary, also with start: early", async () => {
+    insert();
+    access.fence = ownFence(1);
+    const read = vi.spyOn(access, "read");
+    runner = startWith(COUNTER, { start: "early" });
+    // By its second look it would have begun to copy.
+    await until(() => read.mock.calls.length > 1);
+    access.fence = ownFence(2);
+    access.become("primary");
+    expect(await ask("GET")).toBe("2");
+  });
+
+  test("a standby that starts its program early keeps the changed files, and says where", async () => {
+    runner = startWith(COUNTER, { start: "early" });
+    await until(() => runner.program?.state === "answers");
+    await stop();
+    runner = startWith(COUNTER, { start: "early" });
+    await until(() => runner.program?.state === "answers");
+    expect(notices).toEqual([]);
+    await stop();
+    await until(() => (insert(), statSync(join(root, "data", "app.db")).ctimeMs > lastNoteMs() + 100));
+    runner = startWith(COUNTER, { start: "early" });
+    await until(() => runner.program?.notice !== undefined);
+    const [, kept = ""] = /The changed files are in (\S+)\. .* let host-a serve/.exec(notices.join()) ?? [];
+    expect(existsSync(join(kept, "app.db"))).toBe(true);
+  });
+
+  test("a standby says that the change does not count, because another host has served", async () => {
+    await until(() => (insert(), statSync(join(root, "data", "app.db")).ctimeMs > lastNoteMs() + 100));
+    runner = start(COUNTER);
+    access.tell("change");
+    await until(() => runner.program?.notice !== undefined);
+    const entry = { pool: "main", serving: false, alarm: null, program: runner.program ?? undefined };
+    expect(alarmsOf([entry])).toEqual([expect.stringMatching(/on the machine of host-a, but another host has served/)]);
+  });
+
+  const lastNoteMs = (): number => statSync(join(root, "program", "left")).mtimeMs;
 });

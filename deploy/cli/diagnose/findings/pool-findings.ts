@@ -56,9 +56,13 @@ function failedPrograms(facts: DoctorFacts): readonly FindingLine[] {
   });
 }
 
+const FOLLOW_NOTICE = "do what the notice says, if it applies. It ends by itself";
+
 /** What a server in another language does, and whether requests wait for its start. */
 function programs(facts: DoctorFacts): readonly FindingLine[] {
   return reportedPools(facts).flatMap(({ host, pool, serving, program, workerProblem }) => {
+    if (!serving && program?.notice !== undefined)
+      return [warning(SUBJECT, `pool ${pool} at ${host}: ${program.notice}`, FOLLOW_NOTICE)];
     // Another finding says why it does not run.
     if (!serving || program === undefined || (program.state !== "answers" && workerProblem !== undefined)) return [];
     if (longStart({ program }) !== null) return [];
@@ -70,7 +74,7 @@ function programs(facts: DoctorFacts): readonly FindingLine[] {
       program.state === "answers" && program.keepsNothing !== true
         ? program.notice === undefined
           ? ok(SUBJECT, text)
-          : warning(SUBJECT, text, "do what the notice says, if it applies. It ends by itself")
+          : warning(SUBJECT, text, FOLLOW_NOTICE)
         : warning(SUBJECT, text, program.keepsNothing ? "see docs/servers.md, What runs" : advice),
       ...(slow === null ? [] : [warning(SUBJECT, `pool ${pool}: ${slow.problem}`, slow.solution)]),
     ];
