@@ -620,13 +620,16 @@ test("the pool does not take a change of a folder that is old because the progra
   await serve(3, "3");
 });
 
-describe("somebody changes the folder while its host is stopped", () => {
+describe("a person changes the folder while its host is stopped", () => {
   const ownFence = (epoch: number) => ({ ...fenceOf(epoch), owner: "host-a" as NodeId });
-  const insert = (): void => {
+  const changedMs = (...path: readonly string[]): number => statSync(join(root, ...path)).ctimeMs;
+  async function insert(): Promise<void> {
+    // People need longer than the clock of a file system, and than the last write of a program.
+    await until(() => (writeFileSync(join(root, "now"), "x"), changedMs("now") > changedMs("program", "left") + 100));
     const byHand = new DatabaseSync(join(root, "data", "app.db"));
     byHand.exec("insert into t values (7)");
     byHand.close();
-  };
+  }
   async function stop(): Promise<void> {
     await runner.stop();
     access = new Access(memory);
@@ -640,7 +643,7 @@ describe("somebody changes the folder while its host is stopped", () => {
   });
 
   test("the pool takes the change from its last primary, also with start: early", async () => {
-    insert();
+    await insert();
     access.fence = ownFence(1);
     const read = vi.spyOn(access, "read");
     runner = startWith(COUNTER, { start: "early" });
@@ -659,7 +662,7 @@ describe("somebody changes the folder while its host is stopped", () => {
     await until(() => runner.program?.state === "answers");
     expect(notices).toEqual([]);
     await stop();
-    await until(() => (insert(), statSync(join(root, "data", "app.db")).ctimeMs > lastNoteMs() + 100));
+    await insert();
     runner = startWith(COUNTER, { start: "early" });
     await until(() => runner.program?.notice !== undefined);
     const [, kept = ""] = /The changed files are in (\S+)\. .* let host-a serve/.exec(notices.join()) ?? [];
@@ -667,13 +670,11 @@ describe("somebody changes the folder while its host is stopped", () => {
   });
 
   test("a standby says that the change does not count, because another host has served", async () => {
-    await until(() => (insert(), statSync(join(root, "data", "app.db")).ctimeMs > lastNoteMs() + 100));
+    await insert();
     runner = start(COUNTER);
     access.tell("change");
     await until(() => runner.program?.notice !== undefined);
     const entry = { pool: "main", serving: false, alarm: null, program: runner.program ?? undefined };
     expect(alarmsOf([entry])).toEqual([expect.stringMatching(/on the machine of host-a, but another host has served/)]);
   });
-
-  const lastNoteMs = (): number => statSync(join(root, "program", "left")).mtimeMs;
 });
