@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import type { FastifyBaseLogger } from "fastify";
 import { sleep, type Clock } from "../../shared/clock.ts";
+import { isHotspareError } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { Db } from "../store/sqlite/db.ts";
@@ -14,6 +15,7 @@ import { isOfVault } from "./program-end.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
 import { beforeReplacing } from "./process/other-writers.ts";
 import { endProgramsOn } from "./process/program-process.ts";
+import { publishProgram, type PublishOptions } from "./publish-program.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
 import { isDamaged } from "./data/write-ahead-log.ts";
 import { filesOf, versionOf } from "./tables/program-tables.ts";
@@ -30,7 +32,8 @@ export interface OpenFolderOptions extends Following {
   readonly data: string;
   readonly host: NodeId;
   readonly left: LeftFolder;
-  readonly health: Pick<ProgramHealth, "noticed" | "isBack">;
+  readonly health: Pick<ProgramHealth, "noticed" | "isBack" | "stored">;
+  readonly files: PublishOptions["files"];
   readonly log: Pick<FastifyBaseLogger, "warn">;
   /** Whether another host of this machine has served with the same folder. */
   readonly isShared: () => boolean;
@@ -81,11 +84,12 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     const edit = editOf(data, { known, newer, changed });
     if (edit?.isEmptied) health.noticed(published.isOwn(data) ? restoredData(data, known) : movedData(data, known));
     else if (edit !== null) {
-      const folder = openEdited(data, known);
-      // Not before: while somebody has a database locked, the host tries again.
+      const news = takenData(`${data}${edit.numbers}`, access);
+      const folder = await takeEdited(options, known);
+      // Not before: while somebody has a database locked, or the vault is away, the host tries again.
       left.enter();
       if (folder !== null) {
-        health.noticed(takenData(`${data}${edit.numbers}`, access));
+        health.noticed(news);
         return folder;
       }
     }
@@ -102,6 +106,25 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   else published.own(data);
   published.holds(data);
   return new ProgramFolder(data, version > 0);
+}
+
+/**
+ * Publishes the folder before the program starts. New code and a change by hand often come together, and a start that fails
+ * is undone. Returns `null` as `openEdited` does.
+ */
+async function takeEdited(options: OpenFolderOptions, known: readonly string[]): Promise<ProgramFolder | null> {
+  const { access, files, data, health } = options;
+  const folder = openEdited(data, known);
+  if (folder === null) return null;
+  try {
+    await publishProgram({ access, folder, files, onStored: health.stored }, { answers: [], unanswered: [] });
+    return folder;
+  } catch (error) {
+    folder.close();
+    if (isOfVault(error) || (isHotspareError(error) && error.retry)) throw error;
+    // Such as a file that this host may not read. The next record fails in the same way, and then the host names the file.
+    return openEdited(data, known);
+  }
 }
 
 /** Returns `null` if a database there is damaged. Then the files of people are kept, and the pool has its own data. */

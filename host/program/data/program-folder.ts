@@ -41,8 +41,8 @@ export const BESIDE = /-(wal|shm|journal)$/;
 
 export class ProgramFolder {
   readonly path: string;
-  /** Whether the pool had the folder as it was at the begin. */
-  readonly isPublished: boolean;
+  /** Whether the pool has the folder as it was at the begin, or later. */
+  isPublished: boolean;
   readonly #databases = new Map<string, Database>();
   /** Logs of databases that were deleted or replaced. The record under way may still need them. */
   readonly #gone: WriteAheadLog[] = [];
@@ -347,8 +347,7 @@ export class ProgramFolder {
           database.published = place;
           database.log.published(place);
         }
-        this.#published = files;
-        this.#known = present;
+        [this.#published, this.#known, this.isPublished] = [files, present, true];
       },
     };
   }

@@ -260,8 +260,11 @@ export class PublishedFolder {
   saveCopies(data: string, names: readonly string[]): string {
     // SQLite would apply the log of an earlier copy to this one.
     for (const name of names)
-      for (const end of ["", "-wal", "-journal"]) rmSync(join(this.#unsaved, `${name}${end}`), { force: true });
-    for (const name of names) cpSync(join(data, name), join(this.#unsaved, name), { verbatimSymlinks: true });
+      for (const end of ["", "-wal", "-journal"])
+        rmSync(join(this.#unsaved, `${name}${end}`), { force: true, recursive: true });
+    // Node.js takes a link to a folder for a folder.
+    for (const name of names)
+      cpSync(join(data, name), join(this.#unsaved, name), { verbatimSymlinks: true, recursive: true });
     return this.#unsaved;
   }
 

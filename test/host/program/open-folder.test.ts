@@ -66,9 +66,13 @@ async function serve(epoch: number, program = "program"): Promise<void> {
   const access = new Access();
   access.fence = fenceOf(epoch);
   const published = new PublishedFolder(join(root, program), { files: NO_LARGE_FILES, folders: [] });
-  const health = { noticed: (text: string) => void notices.push(text), isBack: () => undefined };
+  const health = {
+    noticed: (text: string) => void notices.push(text),
+    isBack: () => undefined,
+    stored: () => undefined,
+  };
   const log = { warn: (fields: unknown) => void notices.push((fields as { reason: string }).reason) };
-  const own = { host: "host-a" as NodeId, isShared: () => false };
+  const own = { files: NO_LARGE_FILES, host: "host-a" as NodeId, isShared: () => false };
   folder = await openFolder({ access, clock: systemClock, published, data, left, health, log, ...own });
 }
 

@@ -12,6 +12,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -652,6 +653,24 @@ describe("a person changes the folder while its host is stopped", () => {
     access.fence = ownFence(2);
     access.become("primary");
     expect(await ask("GET")).toBe("2");
+  });
+
+  test("the pool keeps the change although the next start of the program fails", async () => {
+    await insert();
+    writeFileSync(join(root, "data", "new.txt"), "mine");
+    symlinkSync(root, join(root, "data", "link"));
+    access.fence = ownFence(2);
+    runner = start("throw new Error(1)");
+    access.become("primary");
+    await until(() => runner.problem !== null);
+    await stop();
+    expect(notices).toEqual([expect.stringContaining("as somebody has left it")]);
+    rmSync(join(root, "data"), { recursive: true });
+    access.fence = ownFence(4);
+    runner = start(COUNTER);
+    access.become("primary");
+    expect(await ask("GET")).toBe("2");
+    expect(readFileSync(join(root, "data", "new.txt"), "utf8")).toBe("mine");
   });
 
   test("a standby that starts its program early keeps the changed files, and says where", async () => {
