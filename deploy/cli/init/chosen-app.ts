@@ -109,7 +109,7 @@ export function requireApart({ data }: ServerOptions, folder: string): void {
   };
   if (isInside(cluster, server))
     refuse(
-      `${names} contains the cluster's folder ${resolve(folder)}, which has a copy of the data. Name ${SERVER_DATA}; or keep the cluster in another place with --folder`,
+      `${names} contains the cluster's folder ${resolve(folder)}, which has a copy of the data. Name ${SERVER_DATA}; or keep the cluster in another place with --folder. Code in the data folder counts as data: --watch ignores it, and a takeover may undo your last edit`,
     );
   if (isInside(server, cluster))
     refuse(`${names} lies in the cluster's folder ${resolve(folder)}. Name a folder outside of it`);

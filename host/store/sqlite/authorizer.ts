@@ -181,7 +181,7 @@ function refusalOf({ code, first }: Action): string {
   switch (code) {
     case constants.SQLITE_TRANSACTION:
     case constants.SQLITE_SAVEPOINT:
-      return "one write is one transaction, begun and ended by Hotspare: throw to undo it";
+      return "each write and each schema entry is one transaction, begun and ended by Hotspare. Leave the statement out, and throw to undo a write";
     case constants.SQLITE_PRAGMA:
       return `PRAGMA ${first} is not replicated`;
     case constants.SQLITE_ATTACH:

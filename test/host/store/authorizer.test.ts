@@ -77,7 +77,7 @@ describe("a write is denied", () => {
 
   it("with the reason, and with SQLite's own error as the cause", () => {
     const error = errorOf(replicas.write((db) => db.exec("commit")));
-    expect(error.message).toContain("one write is one transaction");
+    expect(error.message).toContain("each schema entry is one transaction");
     expect((error.cause as Error).message).toContain("not authorized");
   });
 
