@@ -5,7 +5,7 @@
 import { Type, type Static } from "typebox";
 import { Check } from "typebox/schema";
 import { sha256 } from "../../shared/hash.ts";
-import { HotspareError } from "../../shared/errors.ts";
+import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { randomId, type RecordId } from "../../shared/ids.ts";
 import type { Random } from "../../shared/random.ts";
 import { backupPlaceName, type VaultName } from "../../shared/vault/layout.ts";
@@ -63,7 +63,11 @@ export async function claimPlace({ vault, backup, to, cluster, isEncrypted, rand
     ...(isEncrypted && { isEncrypted }),
   };
   const bytes = Buffer.from(`${JSON.stringify(mark)}\n`);
-  if (found === null) await createFile(backup, placeFileName, bytes);
+  if (found === null)
+    await createFile(backup, placeFileName, bytes).catch((error: unknown) => {
+      const isMissing = isHotspareError(error) && error.code === "HS_VAULT_MISSING";
+      throw isMissing ? unusable(to, "there is no such folder. Create it, or mount its disk") : error;
+    });
   // Another host may have marked the place at the same time.
   const settled = (await readMark(backup, placeFileName)) ?? mark;
   await createFile(vault, remembered, Buffer.from(`${JSON.stringify(settled)}\n`));
