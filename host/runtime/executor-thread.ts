@@ -42,18 +42,20 @@ const { own, bootId, vaultPlace, capabilities, config, path, tick, isTerminal } 
 const { reportMs, measureMs, yields } = pollIntervalsOf(config.pools.length);
 /**
  * The system shares a host's CPU time among its threads. Beside dozens of others, those that answer probes and pass requests on
- * would get too little of it, and proxies would take an overloaded host for a dead one. On Linux this lowers only this thread,
- * and those that it starts.
+ * would get too little of it, and proxies would take an overloaded host for a dead one. On Linux a priority holds only for one
+ * thread, and those that it starts.
  */
 const YIELDING_STEPS = 5;
-if (yields && process.platform === "linux")
-  setPriority(Math.min(constants.priority.PRIORITY_LOW, getPriority() + YIELDING_STEPS));
+const priority =
+  yields && process.platform === "linux"
+    ? Math.min(constants.priority.PRIORITY_LOW, getPriority() + YIELDING_STEPS)
+    : undefined;
 
 const clock = systemClock;
 const log = await processLog(own.id, isTerminal);
 const mainThread = new MainThread(post);
 const metrics = new HostMetrics(clock);
-const vault = new ThreadedVault({ directory: vaultPlace, clock, onFailure: die });
+const vault = new ThreadedVault({ directory: vaultPlace, clock, priority, onFailure: die });
 const responder = new ThreadResponder<ExecutorCall>({
   perform: async (call) => {
     try {
@@ -144,7 +146,7 @@ function perform(call: ExecutorCall): Promise<Answer<PoolMessage> | void> {
     case "open":
       return executor.open(call.pool, call.time);
     case "begin":
-      return executor.begin(call.pool);
+      return executor.begin(call.pool).finally(giveWay);
     case "leave":
       return executor.leave(call.pool, call.cause);
     case "close":
@@ -158,6 +160,11 @@ function perform(call: ExecutorCall): Promise<Answer<PoolMessage> | void> {
     default:
       return unreachable(call);
   }
+}
+
+/** Only after the first pool: few threads load their modules at a time, and beside busy programs that takes long enough. */
+function giveWay(): void {
+  if (priority !== undefined && getPriority() < priority) setPriority(priority);
 }
 
 async function stop(): Promise<void> {

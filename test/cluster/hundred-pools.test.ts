@@ -2,6 +2,7 @@
  * 99 idle pools are added to the configuration of a busy cluster. All become served, and no request to the busy pool
  * fails, also if the nodes use TLS among themselves, where each new connection costs far more.
  */
+import { spawn } from "node:child_process";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { Authority } from "../certificates.ts";
@@ -12,16 +13,23 @@ import { documentIds, Writers } from "./writers.ts";
 const SPACE = "load";
 const PROXIES = ["proxy-1", "proxy-2"] as const;
 const IDLE_POOLS = Array.from({ length: 99 }, (_, at) => `idle-${at + 1}`);
+/** Ends with this process, also if that is killed. */
+const SPIN = `while kill -0 ${process.pid}; do :; done`;
+/** On two cores the busy processes leave each node a tenth of one. */
+const STARVED_MS = 400_000;
 const PATIENCE = { everyMs: 500 };
 
 const authority = new Authority("ours");
 const node = authority.issue("node");
 afterAll(() => authority.remove());
 const FILES = `{ cert: "${node.cert}", key: "${node.key}", ca: "${node.ca}" }`;
+const TLS = `tls: { control: ${FILES}, data: ${FILES} }\n`;
 
 test.each([
-  { connections: "without TLS", extra: "" },
-  { connections: "with TLS", extra: `tls: { control: ${FILES}, data: ${FILES} }\n` },
+  { connections: "without TLS", extra: "", busy: 0 },
+  { connections: "with TLS", extra: TLS, busy: 0 },
+  { connections: "without TLS, beside twelve busy processes", extra: "", busy: 12 },
+  { connections: "with TLS, beside twelve busy processes", extra: TLS, busy: 12 },
 ])("99 pools are added to a busy cluster $connections: all are served, and no request fails", async (shape) => {
   const before = `${shape.extra}pools:\n  - { id: busy }\n`;
   const nodes = await Nodes.make({ hosts: 3, proxies: PROXIES.length, extra: before });
@@ -30,13 +38,17 @@ test.each([
 
   /** Waits until all proxies report that this many pools are served, each with two caught-up standbys. */
   const served = (count: number): Promise<void> =>
-    until(async () => {
-      const seen = await Promise.all(PROXIES.map((proxy) => nodes.status(proxy).catch(() => null)));
-      return seen.every(
-        (status) =>
-          status?.pools.filter(({ state, standbys }) => state === "serving" && standbys.length === 2).length === count,
-      );
-    }, PATIENCE);
+    until(
+      async () => {
+        const seen = await Promise.all(PROXIES.map((proxy) => nodes.status(proxy).catch(() => null)));
+        return seen.every(
+          (status) =>
+            status?.pools.filter(({ state, standbys }) => state === "serving" && standbys.length === 2).length ===
+            count,
+        );
+      },
+      shape.busy === 0 ? PATIENCE : { ...PATIENCE, limitMs: STARVED_MS },
+    );
   await served(1);
   const answer = await fetch(`${nodes.url()}/spaces/${SPACE}`, {
     method: "PUT",
@@ -45,6 +57,9 @@ test.each([
   });
   expect(answer.status).toBe(201);
   const writers = new Writers({ url: () => nodes.url(), clients: 4, space: SPACE, restMs: 20 });
+
+  const busy = Array.from({ length: shape.busy }, () => spawn("sh", ["-c", SPIN], { stdio: "ignore" }));
+  onTestFinished(() => busy.forEach((one) => one.kill("SIGKILL")));
 
   const text = readFileSync(nodes.config, "utf8");
   const lines = IDLE_POOLS.map((id) => `  - { id: ${id}, routes: [{ host: ${id}.test }] }\n`);

@@ -37,6 +37,8 @@ export interface ThreadedVaultOptions {
   readonly onFailure?: (error: Error) => void;
   /** How long `close` waits for calls in progress. Default: 2 s. */
   readonly closeTimeoutMs?: number;
+  /** `nice` of its thread, for Linux only. Default: that of this thread. */
+  readonly priority?: number | undefined;
 }
 
 type State = { readonly type: "open" } | { readonly type: "closing" | "ended"; readonly reason: string };
@@ -66,12 +68,13 @@ export class ThreadedVault implements Vault {
   #heardMs = 0;
   #failedMs = Number.NEGATIVE_INFINITY;
 
-  constructor({ directory, clock, onFailure = rethrow, closeTimeoutMs = CLOSE_TIMEOUT_MS }: ThreadedVaultOptions) {
+  constructor(options: ThreadedVaultOptions) {
+    const { directory, clock, priority, onFailure = rethrow, closeTimeoutMs = CLOSE_TIMEOUT_MS } = options;
     this.#clock = clock;
     this.#isFolder = isFolder(directory);
     this.#onFailure = onFailure;
     this.#closeTimeoutMs = closeTimeoutMs;
-    const workerData: VaultThreadData = { directory };
+    const workerData: VaultThreadData = { directory, priority };
     this.#thread = new Worker(threadUrl("./vault-thread", import.meta.url), {
       name: "vault",
       workerData,

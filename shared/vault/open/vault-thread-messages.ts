@@ -8,6 +8,7 @@ import type { Content, PutOptions, PutResult, Range, Space } from "../vault.ts";
 /** The arguments of the thread. */
 export interface VaultThreadData {
   readonly directory: string;
+  readonly priority?: number | undefined;
 }
 
 /** The arguments and results of each call of the vault. */

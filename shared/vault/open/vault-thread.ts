@@ -2,6 +2,7 @@
  * The thread that accesses a vault's directory. It answers the calls of `threaded-vault.ts` one after the other. A
  * hanging share blocks only this thread.
  */
+import { setPriority } from "node:os";
 import { parentPort, workerData, type Transferable } from "node:worker_threads";
 import { assert, unreachable } from "../../errors.ts";
 import { systemRandom } from "../../random.ts";
@@ -27,7 +28,8 @@ import type { PutResult } from "../vault.ts";
 
 assert(parentPort !== null, "only a threaded vault can start the vault's thread");
 const port = parentPort;
-const { directory } = workerData as VaultThreadData;
+const { directory, priority } = workerData as VaultThreadData;
+if (priority !== undefined) setPriority(priority);
 
 const vault = await openVault(directory, {
   random: systemRandom,
