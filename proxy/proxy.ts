@@ -13,7 +13,7 @@ import { isReady, serviceOf } from "./addresses/service-of.ts";
 import type { CertificateKeeper } from "./certificates/certificate-keeper.ts";
 import { openAddresses, openCertificates } from "./open-keepers.ts";
 import { requireGuard } from "./admin/admin.ts";
-import { newProxyState, stepProxy, type ProxyState, type Rules } from "./core/step.ts";
+import { awaitsDecisions, newProxyState, stepProxy, type ProxyState, type Rules } from "./core/step.ts";
 import type { ProxyEffect, ProxyEvent } from "./core/proxy-event.ts";
 import { otherProxies, type PeerProxy } from "./core/failover/peer-opinions.ts";
 import type { ChangeEvent } from "./core/change-events.ts";
@@ -102,7 +102,8 @@ class ProxyNode {
     this.#configStatus = initialStatus(config);
     this.#rules = proxyRules(config, id);
     this.#bootId = randomId<BootId>(random);
-    this.#addresses = new HostAddresses(config.hosts, () => this.#traffic.configure(this.#trafficSettings()));
+    const onChange = (): void => this.#traffic.configure(this.#trafficSettings());
+    this.#addresses = new HostAddresses(config.hosts, onChange);
     this.#wake = new WakeTimer(clock, () => this.#dispatch({ type: "tick" }));
     this.#selfMonitor = new SelfMonitor({
       self: id,
@@ -157,7 +158,6 @@ class ProxyNode {
       onReport: this.#report,
       signal: this.#stopping.signal,
     };
-    const onChange = (): void => this.#traffic.configure(this.#trafficSettings());
     this.#keeper = openAddresses(options, {
       bootId: this.#bootId,
       config: common.config,
@@ -316,12 +316,13 @@ class ProxyNode {
   /** Steps the core and performs the effects. The result of an effect is a separate event, never part of the same step. */
   #dispatch(event: ProxyEvent): void {
     if (this.#stopping.signal.aborted) return;
-    const { clock } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const step = stepProxy(this.#state, event, nowMs, this.#rules);
+    const nowMs = this.#options.clock.monotonicMs();
+    const [before, step] = [this.#state, stepProxy(this.#state, event, nowMs, this.#rules)];
     this.#state = step.state;
     this.#wake.set(step.wakeMs, nowMs);
-    for (const effect of step.effects) this.#perform(effect);
+    for (const effect of step.effects)
+      if (!awaitsDecisions(effect, before, step.state)) this.#perform(effect);
+      else queueMicrotask(() => this.#traffic.setRoute(effect.pool, this.#state.routes.get(effect.pool) ?? null));
     if (event.type === "probeAnswered") this.#traffic.onHostAlive(event.host, event.sentMs);
     if (event.type === "probeAnswered" || event.type === "probeFailed") this.#selfMonitor.onExchange();
   }
@@ -385,10 +386,9 @@ class ProxyNode {
   }
 
   #trafficSettings(): TrafficSettings {
-    const { exported } = poolDecisions(this.#state.decisions);
     return trafficSettings(this.#config, this.#options.id, {
       addresses: this.#addresses.data,
-      exported,
+      exported: poolDecisions(this.#state.decisions).exported,
       released: this.#keeper?.released() ?? [],
       issued: this.#certificates?.traffic(),
     });

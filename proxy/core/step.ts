@@ -104,6 +104,17 @@ export function newProxyState(rules: Rules, { bootId, seed, own }: ProxyInit, no
 export const allPoolsRouted = ({ pools, routes }: Pick<ProxyState, "pools" | "routes">): boolean =>
   [...routes].every(([pool, route]) => route !== null || pools.get(pool)?.state === "exported");
 
+/**
+ * Returns whether the effect lets waiting requests go in the same step that brings new decisions. The shell applies these to
+ * the configuration after the step, and they may give such a request to another pool.
+ */
+export const awaitsDecisions = (
+  effect: ProxyEffect,
+  before: ProxyState,
+  after: ProxyState,
+): effect is Extract<ProxyEffect, { readonly type: "route" }> =>
+  effect.type === "route" && after.decisions !== before.decisions && before.routes.get(effect.pool) === null;
+
 export function stepProxy(earlier: ProxyState, event: ProxyEvent, nowMs: number, given: Rules): ProxyStep {
   const effects: ProxyEffect[] = [];
   const before = event.type === "configured" ? applyRules(earlier, nowMs, given) : earlier;

@@ -16,7 +16,7 @@ import type { RequestHead } from "../http1/request-head.ts";
 import { refusedEntry, type AccessEntry, type Asker } from "./request/access-entry.ts";
 import type { AnnouncedClient } from "./client/announced-clients.ts";
 import { ClientConnection } from "./client/client-connection.ts";
-import { AddressedContext, type Plane } from "./client/addressed-context.ts";
+import { AddressedContext, type Addressed, type Plane } from "./client/addressed-context.ts";
 import type { UpgradingClient } from "./client/client-context.ts";
 import { ClientListener, type ManagedConnection } from "./client/client-listener.ts";
 import { PlainContext } from "./client/plain-context.ts";
@@ -30,6 +30,7 @@ import type { ForwardedClient } from "./client/forwarded-headers.ts";
 import { MAX_RELEASED } from "./request/park-requests.ts";
 import { H2Connection } from "./client/h2-connection.ts";
 import { PoolRelay, type FailedRequest, type InvalidResponse, type RelayContext } from "./request/pool-relay.ts";
+import { EarlyRequests } from "./early-requests.ts";
 import { PoolTable } from "./pool-table.ts";
 import {
   errorResponse,
@@ -94,6 +95,8 @@ export class DataPlane implements Traffic, Plane {
   #trusted: TrustedProxies;
   #relays: ReadonlyMap<PoolId, PoolRelay>;
   #table: PoolTable;
+  /** `null`: some pool has had a route. */
+  #early: EarlyRequests | null = new EarlyRequests();
   #number = 0;
 
   constructor(options: DataPlaneOptions) {
@@ -138,6 +141,7 @@ export class DataPlane implements Traffic, Plane {
     this.#relays = new Map(settings.pools.map((pool) => [pool.id, this.#relayOf(pool, before)]));
     this.#table = new PoolTable(settings.pools);
     this.#upstreams.keep({ pools: new Set(this.#relays.keys()), addresses: new Set(addresses.values()) });
+    this.#early?.sort(before.values(), false);
     // Runs last, because clients of a removed pool may retry at once and must meet the complete new table.
     for (const [pool, relay] of before) if (!this.#relays.has(pool)) relay.gate.close("gone");
     this.#export();
@@ -149,6 +153,9 @@ export class DataPlane implements Traffic, Plane {
   }
 
   setRoute(pool: PoolId, route: PoolRoute): void {
+    const early = route === null ? null : this.#early;
+    if (early !== null) this.#early = null;
+    early?.sort(this.#relays.values(), true);
     this.#relays.get(pool)?.setRoute(route);
   }
 
@@ -212,7 +219,7 @@ export class DataPlane implements Traffic, Plane {
     return formatRequestNumber({ bootId: this.#options.bootId, number: this.#number });
   }
 
-  exchange(client: Client, pool?: PoolId): Exchange | null {
+  exchange(client: Client, pool?: Addressed): Exchange | null {
     if (client.head.target.path === HEALTH_PATH) {
       client.respondLocally(this.#health(), "");
       return null;
@@ -222,7 +229,9 @@ export class DataPlane implements Traffic, Plane {
     if (destination.type === "found") {
       const { config } = destination.relay;
       if (config.cors.length === 0 || !isPreflight(client.head)) {
-        return new Exchange(client, requestId, destination.relay);
+        const exchange = new Exchange(client, requestId, destination.relay);
+        this.#early?.add(exchange, () => this.#relayFor(client.head, pool));
+        return exchange;
       }
       const { status } = PREFLIGHT_RESPONSE;
       this.#context.accessLog?.({ ...refusedEntry(client, requestId, status), pool: config.id });
@@ -234,19 +243,19 @@ export class DataPlane implements Traffic, Plane {
     return null;
   }
 
-  accessLines(head: RequestHead, addressed?: PoolId): string | null {
+  accessLines(head: RequestHead, addressed?: Addressed): string | null {
     if (!this.#table.hasOrigins) return null;
-    const pool = addressed ?? this.#table.poolOf(head.target);
-    const origins = (pool === null ? undefined : this.#relays.get(pool))?.config.cors ?? [];
+    const origins = this.#relayFor(head, addressed)?.config.cors ?? [];
     return origins.length === 0 ? null : accessLines(origins, head);
   }
 
-  upgrade(client: UpgradingClient, pool?: PoolId): void {
+  upgrade(client: UpgradingClient, pool?: Addressed): void {
     const { socket, head } = client;
     const requestId = this.nextId();
     const destination = this.#findRelay(head, requestId, pool);
     if (destination.type === "found") {
       const exchange = new UpgradeExchange(client, requestId, destination.relay);
+      this.#early?.add(exchange, () => this.#relayFor(head, pool));
       this.#listener.replace(socket, exchange);
       return exchange.start();
     }
@@ -275,7 +284,13 @@ export class DataPlane implements Traffic, Plane {
     };
   }
 
-  #findRelay({ via, target, method, maxForwards }: RequestHead, requestId: string, addressed?: PoolId): Destination {
+  #relayFor({ target }: RequestHead, addressed?: Addressed): PoolRelay | undefined {
+    const pool = addressed?.() ?? this.#table.poolOf(target);
+    return pool === null ? undefined : this.#relays.get(pool);
+  }
+
+  #findRelay(head: RequestHead, requestId: string, addressed?: Addressed): Destination {
+    const { via, target, method, maxForwards } = head;
     if (via !== "" && hasPassed(via, this.#pseudonym)) {
       return {
         type: "answered",
@@ -285,8 +300,10 @@ export class DataPlane implements Traffic, Plane {
     if (maxForwards === 0 && method === "OPTIONS") {
       return { type: "answered", answer: { status: 204, fields: {}, body: "" } };
     }
-    const pool = addressed ?? this.#table.poolOf(target);
-    const relay = pool === null ? undefined : this.#relays.get(pool);
+    // Its pool may become known in a moment. Until then it waits at any other.
+    const relay =
+      this.#relayFor(head, addressed) ??
+      (this.#early === null ? undefined : [...this.#relays.values()].find(({ exported }) => exported === null));
     if (relay !== undefined) return { type: "found", relay };
     return { type: "answered", answer: errorResponse("HS_NO_ROUTE", { target: target.path }, requestId) };
   }
@@ -295,7 +312,8 @@ export class DataPlane implements Traffic, Plane {
     const client = this.#clientOf(socket, announced);
     const isH2 = (socket as Partial<TLSSocket>).alpnProtocol === "h2";
     const pool = this.#table.poolAt(socket);
-    const own = pool === null ? this : new AddressedContext(this, pool);
+    const addressed = pool === null ? () => this.#table.poolAt(socket) : () => pool;
+    const own = pool === null && this.#early === null ? this : new AddressedContext(this, addressed);
     const context = isPlain ? new PlainContext(own, () => this.#settings.issued) : own;
     if (!isH2) return new ClientConnection(socket, client, context);
     return new H2Connection({ socket, client, context, streamLimit: this.#streamLimit });

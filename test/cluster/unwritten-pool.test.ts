@@ -1,8 +1,11 @@
 /** The shipped units give nodes no right to write to their configuration, so it lacks the pools that commands have added. */
-import { copyFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { readConfigCopy } from "../../host/backup/config-copy.ts";
+import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
+import { openVault } from "../../shared/vault/open/open-vault.ts";
 import { hotspare } from "../deploy/console.ts";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
@@ -24,4 +27,45 @@ test("a file that lacks only an added pool counts as the same configuration, and
   await until(async () => (await run("jobs", "--pool", "later")).code === 0, { everyMs: 200 });
   for (const words of [["jobs"], ["undo", "--at", "1 second ago", "--dry-run"]])
     expect((await run(...words)).err).toContain("name a pool with --pool; it has main, later");
+});
+
+test.each(["/", "/shop"])(
+  "a proxy whose file lacks an added pool sends its waiting requests there, beside a pool at %s",
+  async (path) => {
+    const extra = `pools: [{ id: main, routes: [{ path: ${path} }] }]`;
+    const nodes = await Nodes.make({ hosts: 1, proxies: 1, copies: true, extra });
+    onTestFinished(() => nodes.end());
+    nodes.startAll();
+    await nodes.served();
+    const unwritten = readFileSync(nodes.configOf("proxy-1"), "utf8");
+    await nodes.command("pool", "add", "later", "--app", "spaces", "--route", "/spaces");
+    const put = (name: string): Promise<Response> =>
+      fetch(`${nodes.url()}${name}`, { method: "PUT", body: "{}", headers: { "content-type": "application/json" } });
+    await until(async () => (await nodes.status()).pools.filter(({ state }) => state === "serving").length === 2);
+    await nodes.signal("proxy-1", "SIGTERM");
+    await nodes.signal("host-a", "SIGTERM");
+    writeFileSync(nodes.configOf("proxy-1"), unwritten);
+    nodes.start("proxy-1");
+    const parked = async (): Promise<number | undefined> => (await nodes.status().catch(() => null))?.pools[0]?.parked;
+    await until(async () => (await parked()) === 0);
+    const [own, stray] = [put("/spaces/mine"), put("/nowhere")];
+    await until(async () => (await parked()) === 2);
+    nodes.start("host-a");
+    expect([(await own).status, (await stray).status]).toEqual([201, 404]);
+    expect((await fetch(`${nodes.url()}/spaces/mine`)).status).toBe(200);
+  },
+);
+
+test("a backup has the pools that the file of its host lacks", async () => {
+  const nodes = await Nodes.make({ hosts: 1, proxies: 1, extra: "backup: [{ to: ./copy }]" });
+  onTestFinished(() => nodes.end());
+  mkdirSync(join(nodes.folder, "copy"));
+  // No node can take the lock for writing the file.
+  writeFileSync(`${nodes.config}.lock`, "");
+  nodes.startAll();
+  await nodes.served();
+  await nodes.command("pool", "add", "later", "--app", "spaces", "--route", "/later");
+  const backup = await openVault(join(nodes.folder, "copy"), { clock: systemClock, random: systemRandom });
+  await until(async () => (await readConfigCopy(backup))?.includes("/later") === true, { everyMs: 200 });
+  expect(readFileSync(nodes.config, "utf8")).not.toContain("/later");
 });

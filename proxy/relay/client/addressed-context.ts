@@ -7,18 +7,21 @@ import type { Client } from "../request/client.ts";
 import type { Exchange } from "../request/exchange.ts";
 import type { ClientContext, UpgradingClient } from "./client-context.ts";
 
+/** Returns the pool to whose own address a client has connected; `null`: the routes decide. */
+export type Addressed = () => PoolId | null;
+
 /** A data plane that can be told the pool of a request. */
 export interface Plane extends ClientContext {
-  exchange(client: Client, pool?: PoolId): Exchange | null;
-  upgrade(client: UpgradingClient, pool?: PoolId): void;
-  accessLines(head: RequestHead, pool?: PoolId): string | null;
+  exchange(client: Client, addressed?: Addressed): Exchange | null;
+  upgrade(client: UpgradingClient, addressed?: Addressed): void;
+  accessLines(head: RequestHead, addressed?: Addressed): string | null;
 }
 
 export class AddressedContext implements ClientContext {
   readonly #plane: Plane;
-  readonly #pool: PoolId;
+  readonly #pool: Addressed;
 
-  constructor(plane: Plane, pool: PoolId) {
+  constructor(plane: Plane, pool: Addressed) {
     this.#plane = plane;
     this.#pool = pool;
   }

@@ -33,9 +33,9 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
   readonly isIdle = false;
   readonly #client: UpgradingClient;
   readonly #requestId: string;
-  readonly #relay: PoolRelay;
+  #relay: PoolRelay;
   /** Among the requests in progress. */
-  readonly #place: number;
+  #place: number;
   readonly #boundary = new WsFrameBoundary();
   readonly #waiting: ParkTimer;
   /** Data that the client sent in advance. */
@@ -71,6 +71,17 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
   start(): void {
     const { gate, config } = this.#relay;
     this.#waiting.start(() => gate.enter(this, PARKED_BYTES + this.#rest.length, config.park.waitMs));
+  }
+
+  moveTo(relay: PoolRelay | null): void {
+    // It was refused, and its connection is about to close.
+    if (this.#status !== null) return;
+    this.#relay.gate.leave(this);
+    this.#waiting.stop();
+    if (relay === null) return this.#refuse("HS_NO_ROUTE");
+    this.#relay.remove(this.#place, this);
+    [this.#relay, this.#place] = [relay, relay.add(this)];
+    this.start();
   }
 
   /** It is never sent twice, so it cannot end a second host. */
@@ -232,8 +243,7 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
     const { config, context } = this.#relay;
     context.metrics.failed(config.id, code);
     if (!socket.writable) return;
-    const details = { pool: config.id, waitMs: config.park.waitMs, effect: "none", ...this.#relay.exported };
-    const answer = errorResponse(code, details, this.#requestId);
+    const answer = errorResponse(code, this.#relay.detailsOf(code, this.#client.head, "none"), this.#requestId);
     this.#status = answer.status;
     socket.end(formatLocalResponse(answer, this.#timing()), "utf8");
   }

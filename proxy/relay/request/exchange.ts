@@ -44,10 +44,10 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   readonly buffersFirst: boolean;
   readonly #client: Client;
   readonly #requestId: string;
-  readonly #relay: PoolRelay;
+  #relay: PoolRelay;
   /** Among the requests in progress. */
-  readonly #place: number;
-  readonly #retries: RetryBudget;
+  #place: number;
+  #retries: RetryBudget;
   readonly #parkTimer: ParkTimer;
   /** `working`: the host has the request and reported that it takes longer. */
   #state: "waiting" | "sent" | "working" | "answered" | "ended" = "waiting";
@@ -94,6 +94,16 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
 
   start(): void {
     this.#park("enter");
+  }
+
+  moveTo(relay: PoolRelay | null): void {
+    this.#relay.gate.leave(this);
+    if (this.#parkTimer.hasStarted) this.#parkTimer.stop();
+    if (relay === null) return this.#fail("HS_NO_ROUTE");
+    this.#relay.remove(this.#place, this);
+    [this.#relay, this.#place] = [relay, relay.add(this)];
+    this.#retries = new RetryBudget(this.#client.head.method, relay.config.replay);
+    if (this.#parkTimer.hasStarted) this.start();
   }
 
   go(route: OpenRoute, settled: () => void): void {
@@ -340,8 +350,7 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   #fail(code: ErrorCode): void {
     const { config, context } = this.#relay;
     const effect = this.#retries.mayHaveHappened ? "possible" : "none";
-    const details = { pool: config.id, waitMs: config.park.waitMs, effect, ...this.#relay.exported };
-    const answer = errorResponse(code, details, this.#requestId);
+    const answer = errorResponse(code, this.#relay.detailsOf(code, this.#client.head, effect), this.#requestId);
     if (code === "HS_REQUEST_POISON") context.onPoison(this.#naming());
     this.#end(answer.status);
     context.metrics.failed(config.id, code);

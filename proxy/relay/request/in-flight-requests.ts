@@ -3,12 +3,15 @@
  * grow and shrink with each request. V8 then copies it again and again, and each old copy keeps the requests alive that were in it.
  */
 import type { OpenRoute } from "./park-requests.ts";
+import type { PoolRelay } from "./pool-relay.ts";
 
 /** A request that can be withdrawn from a host. */
 export interface InFlightRequest {
   readonly route: OpenRoute | null;
   /** Called when its host is down or was replaced. */
   onAbandoned(): void;
+  /** Lets it wait for another pool; `null`: it has none. Only for a request that no host has got. */
+  moveTo(relay: PoolRelay | null): void;
 }
 
 export class InFlightRequests {
@@ -38,14 +41,16 @@ export class InFlightRequests {
     this.#free.push(place);
   }
 
-  /** Withdraws the requests that `concerns` selects, in the order in which they were accepted. */
-  abandon(concerns: (request: InFlightRequest) => boolean): void {
+  /** Yields them in the order in which they were accepted, without those that end meanwhile. */
+  *inOrder(): Generator<InFlightRequest> {
     const inOrder = this.#places
       .flatMap((request, place) => (request === null ? [] : [{ request, place, number: this.#numbers[place] ?? 0 }]))
       .toSorted((one, other) => one.number - other.number);
-    for (const { request, place } of inOrder) {
-      // An earlier one may have ended this one.
-      if (this.#places[place] === request && concerns(request)) request.onAbandoned();
-    }
+    for (const { request, place } of inOrder) if (this.#places[place] === request) yield request;
+  }
+
+  /** Withdraws the requests that `concerns` selects. */
+  abandon(concerns: (request: InFlightRequest) => boolean): void {
+    for (const request of this.inOrder()) if (concerns(request)) request.onAbandoned();
   }
 }

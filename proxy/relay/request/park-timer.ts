@@ -8,6 +8,8 @@ export class ParkTimer {
   #sumMs = 0;
   #parked = false;
   #entering = false;
+  /** Whether the request has been at a gate. Before that it may wait for its body. */
+  hasStarted = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -31,6 +33,7 @@ export class ParkTimer {
   start(enter: () => void): void {
     this.#enteredMs = this.#clock.monotonicMs();
     this.#entering = true;
+    this.hasStarted = true;
     enter();
     this.#entering = false;
   }

@@ -5,7 +5,7 @@ import type { BodyLimits } from "../upstream/stored-body.ts";
 import type { OpenSpoolFile } from "../upstream/spool-file.ts";
 import type { PoolConfig } from "../../../shared/config/settings/config.ts";
 import type { Clock } from "../../../shared/clock.ts";
-import type { ErrorDetails } from "../../../shared/errors.ts";
+import type { ErrorCode, ErrorDetails } from "../../../shared/errors.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { ExportedPool } from "../../../shared/formats/revisions/pool-decisions.ts";
 import type { PoolRoute } from "../../core/proxy-event.ts";
@@ -101,6 +101,12 @@ export class PoolRelay {
     return { memoryBytes: replay.bodyBytes, memory: this.keptBytes, disk };
   }
 
+  /** Returns what the client of a failed request learns. */
+  detailsOf(code: ErrorCode, { target }: RequestHead, effect: "possible" | "none"): ErrorDetails {
+    if (code === "HS_NO_ROUTE") return { target: target.path };
+    return { pool: this.config.id, waitMs: this.config.park.waitMs, effect, ...this.#exported };
+  }
+
   /** The export with its author, time and reason, for clients; `null`: it is not exported. */
   get exported(): ErrorDetails | null {
     return this.#exported;
@@ -116,6 +122,10 @@ export class PoolRelay {
 
   get active(): number {
     return this.#inFlight.count;
+  }
+
+  get requests(): Iterable<InFlightRequest> {
+    return this.#inFlight.inOrder();
   }
 
   /** Returns the place for `remove`. */

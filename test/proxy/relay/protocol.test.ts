@@ -309,6 +309,7 @@ describe("a request that reaches no pool", () => {
   it("has a line in the access log with its readable parts", async () => {
     await plane.stop();
     plane = await startPlane({ routes: [{ host: "b", path: "/" }] });
+    plane.routeTo(plane.a, 1);
     await sendRaw(plane.address, CLOSING, NEVER);
     await sendRaw(plane.address, "nonsense\r\n\r\n", NEVER);
     expect(plane.accesses).toMatchObject([
