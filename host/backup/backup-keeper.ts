@@ -116,7 +116,7 @@ export class BackupKeeper {
   }
 
   async #copy(
-    request: Parameters<BackupWorker["copy"]>[0],
+    request: Omit<Parameters<BackupWorker["copy"]>[0], "configHash">,
     { to, key, worker, signal }: BackupPlace & { worker: Pick<BackupWorker, "copy">; signal: AbortSignal },
   ): Promise<void> {
     const { clock, log } = this.#options;
@@ -128,7 +128,7 @@ export class BackupKeeper {
     kept.triedMs = beganMs;
     this.#kept.set(name, kept);
     try {
-      const copied = await worker.copy(request, signal);
+      const copied = await worker.copy({ ...request, configHash: this.#options.config().hash }, signal);
       // A large restore takes long, and copying goes on meanwhile.
       if (beganMs >= kept.proofDueMs) void this.#prove(kept, { to, key, copied, signal });
       if (kept.problem !== null) log.info({ pool, to: kept.to }, "the backup works again");

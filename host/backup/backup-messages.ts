@@ -21,4 +21,6 @@ export interface BackupRequest {
   readonly keepMs: number;
   /** Another host may have made the backup until now, and may have begun a new line. */
   readonly begins: boolean;
+  /** Of the configuration with which the host runs, so also of the pools that commands have added. */
+  readonly configHash: string;
 }

@@ -4,6 +4,8 @@ import { readFile } from "node:fs/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { ThreadResponder, type ThreadCancel, type ThreadRequest } from "../../shared/runtime/thread-requests.ts";
 import { HotspareError } from "../../shared/errors.ts";
+import { NO_DECISIONS } from "../../shared/formats/revisions/decisions.ts";
+import { RevisionLog } from "../../shared/formats/revisions/revision-log.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
@@ -13,7 +15,7 @@ import type { BackupRequest, BackupThreadData } from "./backup-messages.ts";
 import { claimPlace } from "./backup-place.ts";
 import { openPlace } from "./open-place.ts";
 import { placeText } from "../../shared/vault/place-text.ts";
-import { copyConfig } from "./config-copy.ts";
+import { copyConfig, withDecidedPools } from "./config-copy.ts";
 import { PoolBackup } from "./pool-backup.ts";
 
 const { directory, to, key, temporary, cluster, config } = workerData as BackupThreadData;
@@ -31,17 +33,19 @@ const [vault, backup] = await Promise.all([
 let copiedConfig: string | null = null;
 
 /** An unmounted disk must be noticed each time. A bucket is always there, and each look at it costs money. */
-async function prepare(): Promise<void> {
+async function prepare(configHash: string): Promise<void> {
   if (isFolder(to) || copiedConfig === null)
     await claimPlace({ vault, backup, to, cluster, isEncrypted: key !== null, random: systemRandom });
   const text = await readFile(config, "utf8");
-  if (text !== copiedConfig) await copyConfig(backup, text);
-  copiedConfig = text;
+  if (`${configHash} ${text}` === copiedConfig) return;
+  const { decisions = NO_DECISIONS } = (await new RevisionLog(vault).newest()) ?? {};
+  await copyConfig(backup, withDecidedPools(text, decisions, { file: config, env: process.env }));
+  copiedConfig = `${configHash} ${text}`;
 }
 
 const responder = new ThreadResponder<BackupRequest>({
-  perform: async ({ pool, upTo, keepMs, begins }) => {
-    await prepare();
+  perform: async ({ pool, upTo, keepMs, begins, configHash }) => {
+    await prepare(configHash);
     const source = { vault, directory, backup, temporary, random: systemRandom, signal: stopping.signal };
     const known = (begins ? undefined : pools.get(pool)) ?? new PoolBackup(source, pool);
     pools.set(pool, known);

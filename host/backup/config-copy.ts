@@ -2,8 +2,14 @@
  * Keeps a copy of `hotspare.yaml` beside the backups: after a fire it says which pools the cluster had, and what they ran.
  * The secret is in a file of its own, which is never copied. Neither are the passwords and URLs with which proxies tell people.
  */
+import type { Env } from "../../shared/config/env-substitution.ts";
+import { parseConfigText } from "../../shared/config/load-config.ts";
+import { isHotspareError } from "../../shared/errors.ts";
+import { NO_DECISIONS, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { sha256 } from "../../shared/hash.ts";
+import { effectiveConfig } from "../../shared/live-config/effective-config.ts";
 import { editText } from "../../shared/live-config/write-config.ts";
+import { editMembership } from "../../shared/live-config/write-membership.ts";
 import { parseNumber, type VaultFolder, type VaultName } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import { createFile } from "./backup-source.ts";
@@ -28,6 +34,24 @@ export async function copyConfig(backup: Vault, written: string): Promise<void> 
   const newest = await readConfigCopy(backup);
   if (newest !== null && sha256(newest) === sha256(text)) return;
   await createFile(backup, nameOf(((await numbersIn(backup)).at(-1) ?? 0) + 1), Buffer.from(text));
+}
+
+/** Adds the pools that commands have added, because a node may have no right to write them into its file. */
+export function withDecidedPools(
+  text: string,
+  { pools }: Decisions,
+  { file, env }: { readonly file: string; readonly env: Env },
+): string {
+  if (pools === undefined) return text;
+  try {
+    const written = parseConfigText(text, file, env);
+    const sum = effectiveConfig(written, { ...NO_DECISIONS, pools });
+    return sum === written ? text : editText(text, (document) => editMembership(document, written, sum));
+  } catch (error) {
+    // Somebody edits the file, or its list of pools cannot be changed. `backup adopt` then names what is missing.
+    if (isHotspareError(error)) return text;
+    throw error;
+  }
 }
 
 const NOTICES = ["notify", "heartbeat"];
