@@ -25,7 +25,14 @@ import {
   type Writer,
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
-import { holdersOf, reportOf, stepHolders, whyMoved, type HolderEvent } from "../core/addresses/step-holders.ts";
+import {
+  holdersOf,
+  reportOf,
+  stepHolders,
+  unheardProxies,
+  whyMoved,
+  type HolderEvent,
+} from "../core/addresses/step-holders.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers } from "./address-movers.ts";
 import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
@@ -340,7 +347,9 @@ export class AddressKeeper {
   }
 
   #send(): void {
-    this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware }, this.#options.config().proxies);
+    const { clock, config } = this.#options;
+    const unheard = unheardProxies(this.#state, clock.monotonicMs(), this.#rules);
+    this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard }, config().proxies);
   }
 
   #tellMovers(): void {

@@ -24,14 +24,16 @@ const Beat = Type.Object({
   claims: Type.Array(Type.Object({ address: Type.String(), term: Type.Number() })),
   /** Absent from earlier versions. */
   hardware: Type.Optional(Type.Array(Type.String())),
+  unheard: Type.Optional(Type.Array(Type.String())),
 });
 
 type Sent = Static<typeof Beat>;
-export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware"> & {
+export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware" | "unheard"> & {
   readonly shares: readonly Sent["shares"][number][];
   readonly able: readonly string[];
   readonly claims: readonly Sent["claims"][number][];
   readonly hardware?: readonly string[];
+  readonly unheard?: readonly string[];
 };
 
 const schema = new SchemaCheck(Beat);

@@ -3,7 +3,7 @@ import type { OwnedAddress } from "../../shared/config/floating-addresses.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { HolderRules, HolderState } from "../core/addresses/holder-state.ts";
-import { isCutOff, proxyAt, unableFor, unheardProxies } from "../core/addresses/step-holders.ts";
+import { isCutOff, missedBeats, proxyAt, unableFor } from "../core/addresses/step-holders.ts";
 import type { AddressStatus as ToldAddress } from "./status-view.ts";
 
 /** Proxies of this version say whether there is a rival. */
@@ -32,7 +32,7 @@ export function addressStatuses(
     // A machine that finishes connections hears the next holder.
     const rival = holder === rules.self ? rivalOf(states.get(address)) : null;
     const rivalProxy = rival === null ? null : proxyAt(state, rival);
-    const [unable, unheard] = [unableFor(state, address, nowMs, rules), unheardProxies(state, address, nowMs, rules)];
+    const [unable, unheard] = [unableFor(state, address, nowMs, rules), missedBeats(state, nowMs, rules)];
     const others = { ...(unable.length > 0 && { unable }), ...(unheard.length > 0 && { unheard }) };
     return { ip, on, pool, holder, problem, rival, ...(rivalProxy !== null && { rivalProxy }), ...others };
   });

@@ -141,8 +141,8 @@ const AddressStatus = Type.Object({
   rivalProxy: Type.Optional(Type.String()),
   /** Other living proxies whose machines could not take it over, by their beats. Absent: none, or an older proxy. */
   unable: Type.Optional(Type.Array(Type.String())),
-  /** Other proxies from which no beat has come for a long time. Absent: none, or an older proxy. */
-  unheard: Type.Optional(Type.Array(Type.String())),
+  /** Proxies that have got no beat of some others for a long time. Absent: none, or an older proxy. */
+  unheard: Type.Optional(Type.Array(Type.Object({ by: Type.String(), of: Type.Array(Type.String()) }))),
 });
 export const View = Type.Object({
   cluster: Type.String(),

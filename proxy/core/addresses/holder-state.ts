@@ -74,6 +74,8 @@ export interface HolderReport extends HolderFitness {
   readonly claims: readonly AddressClaim[];
   /** Hardware addresses of its machine, by which others know it if they hear it nowhere else. */
   readonly hardware?: readonly string[];
+  /** Proxies whose beats it has missed for long. A firewall often blocks only what arrives. */
+  readonly unheard?: readonly string[];
 }
 
 export interface Passing {

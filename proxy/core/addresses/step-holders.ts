@@ -247,10 +247,17 @@ export const unableFor = (state: HolderState, address: string, nowMs: number, ru
     .map(({ id }) => id);
 
 /** Returns the other proxies whose beats have been missing for so long that no busy machine explains it. */
-export const unheardProxies = (state: HolderState, address: string, nowMs: number, rules: HolderRules): NodeId[] =>
-  rules.proxies.filter((id) => {
-    const sinceMs = state.peers.get(id)?.heardMs ?? state.knownMs.get(address) ?? nowMs;
-    return id !== rules.self && nowMs - sinceMs >= UNHEARD_MS;
+export const unheardProxies = (state: HolderState, nowMs: number, { self, proxies }: HolderRules): NodeId[] =>
+  proxies.filter((id) => {
+    const sinceMs = state.peers.get(id)?.heardMs ?? Math.min(nowMs, ...state.knownMs.values());
+    return id !== self && nowMs - sinceMs >= UNHEARD_MS;
+  });
+
+/** Returns the same for this proxy and each one that it hears. */
+export const missedBeats = (state: HolderState, nowMs: number, rules: HolderRules): { by: NodeId; of: string[] }[] =>
+  membersOf(state, nowMs, rules).flatMap(({ id: by }) => {
+    const of = by === rules.self ? unheardProxies(state, nowMs, rules) : state.peers.get(by)?.report.unheard;
+    return of === undefined || of.length === 0 ? [] : [{ by, of: [...of] }];
   });
 
 /** Returns why the last holder has lost an address to another proxy, as far as this one knows; `null`: it has not. */
@@ -268,7 +275,7 @@ export function whyMoved(
   if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
   if (!last.fitness.routed) return `${from} has no host for some pool`;
   const hasOthers = [...last.claims.keys()].some((other) => other !== address);
-  return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, as on a busy machine`;
+  return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, through load or the network`;
 }
 
 /** Returns this proxy and all that it hears, in the order of the configuration. */

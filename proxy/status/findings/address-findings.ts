@@ -11,7 +11,7 @@ export const STILL_ROUTED =
   "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 
-export const addressFindings = ({ addresses, proxies, self }: JudgedView, around: Around): readonly Finding[] => [
+export const addressFindings = ({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] => [
   ...addresses.flatMap((address) => [
     ...disputed(address),
     ...address.rivals.map((rival) => usedTwice(address, rival)),
@@ -19,7 +19,7 @@ export const addressFindings = ({ addresses, proxies, self }: JudgedView, around
       ? [...stranded(address, proxies, around), unheld(address, proxies)]
       : [...heldOffline(address, proxies), ...unable(address)]),
   ]),
-  ...withoutBeats(addresses, proxies, self),
+  ...withoutBeats(addresses, proxies),
   ...proxies.filter(({ hasOldHelper }) => hasOldHelper).map(({ id }) => oldHelper(id)),
 ];
 
@@ -42,21 +42,19 @@ function disputed({ ip, holder, claimants, doubted }: ClusterAddress): readonly 
 }
 
 /** Gossip arrives and beats do not. A proxy with another configuration may not know of any address yet. */
-function withoutBeats(
-  addresses: JudgedView["addresses"],
-  proxies: JudgedView["proxies"],
-  self: string | undefined,
-): readonly Finding[] {
-  const own = proxies.find(({ id }) => id === self);
-  const unheard = new Set(addresses.flatMap((address) => address.unheard ?? []));
-  const living = proxies.filter(
-    ({ id, health, configHash }) => unheard.has(id) && health === "up" && configHash === own?.configHash,
-  );
-  if (living.length === 0 || addresses.some((address) => disputed(address).length > 0)) return [];
-  const text = `${self} gets no beats from ${namesOf(living)}`;
-  const harm = "Proxies that do not hear one another may each take the same address, which breaks connections";
-  const line = warning(SUBJECT, `${text}. ${harm}`, LET_BEATS_PASS);
-  return [{ ...warn(`${text}.`, `${harm}.`, stepOf(LET_BEATS_PASS, "")), lines: [line] }];
+function withoutBeats(addresses: JudgedView["addresses"], proxies: JudgedView["proxies"]): readonly Finding[] {
+  if (addresses.some((address) => disputed(address).length > 0)) return [];
+  return (addresses[0]?.unheard ?? []).flatMap(({ by, of }) => {
+    const own = proxies.find(({ id }) => id === by);
+    const living = proxies.filter(
+      ({ id, health, configHash }) => of.includes(id) && health === "up" && configHash === own?.configHash,
+    );
+    if (living.length === 0) return [];
+    const text = `${by} gets no beats from ${namesOf(living)}`;
+    const harm = "Proxies that do not hear one another take addresses from one another, which breaks connections";
+    const line = warning(SUBJECT, `${text}. ${harm}`, LET_BEATS_PASS);
+    return [{ ...warn(`${text}.`, `${harm}.`, stepOf(LET_BEATS_PASS, "")), lines: [line] }];
+  });
 }
 
 function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {

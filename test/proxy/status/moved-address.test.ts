@@ -49,8 +49,8 @@ test("a proxy that gets gossip from another one, but no beats, says that UDP is 
       { id: "proxy-1", health: "up", configHash: "x" },
       { id: "proxy-2", configHash: "x", ...second },
     ];
-    const addresses = [{ ...ADDRESS, problems: [], holder: "proxy-1", unheard: ["proxy-2"] }];
-    return addressFindings({ self: "proxy-1", addresses, proxies } as unknown as JudgedView, UNDER_SYSTEMD);
+    const addresses = [{ ...ADDRESS, problems: [], holder: "proxy-1", unheard: [{ by: "proxy-1", of: ["proxy-2"] }] }];
+    return addressFindings({ addresses, proxies } as unknown as JudgedView, UNDER_SYSTEMD);
   };
   expect(found({ health: "up" })).toMatchObject([
     { headline: "proxy-1 gets no beats from proxy-2.", steps: [{ order: expect.stringContaining("Allow UDP") }] },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
 import { newHolderState, type HolderReport, type HolderState } from "../../../../proxy/core/addresses/holder-state.ts";
-import { stepHolders, unheardProxies, whyMoved } from "../../../../proxy/core/addresses/step-holders.ts";
+import { missedBeats, stepHolders, unheardProxies, whyMoved } from "../../../../proxy/core/addresses/step-holders.ts";
 
 const [FIRST, SECOND] = ["proxy-1", "proxy-2"] as NodeId[] as [NodeId, NodeId];
 const address = "10.0.0.100";
@@ -18,7 +18,7 @@ test.each<[string, HolderState, number]>([
   ["the process of proxy-2 has ended", stepHolders(heard({}), { type: "refused", proxy: SECOND }, 0, RULES), 200],
   ["the machine of proxy-2 cannot have it", heard({ able: [] }), 0],
   ["proxy-2 has no host for some pool", heard({ routed: false }), 0],
-  ["proxy-1 missed the beats of proxy-2, as on a busy machine", heard({}), 0],
+  ["proxy-1 missed the beats of proxy-2, through load or the network", heard({}), 0],
 ])("an address has moved because %s", (cause, state, nowMs) => {
   expect(whyMoved(state, MOVE, nowMs, RULES)).toBe(cause);
 });
@@ -30,5 +30,9 @@ test("the first holder of an address needs no reason", () => {
 test("a proxy counts as unheard only after a long silence, also if it never sent a beat", () => {
   const fresh = stepHolders(newHolderState(0), { type: "tick" }, 0, RULES);
   for (const state of [fresh, heard({})])
-    expect([5000, 10_000].map((nowMs) => unheardProxies(state, address, nowMs, RULES))).toEqual([[], [SECOND]]);
+    expect([5000, 10_000].map((nowMs) => unheardProxies(state, nowMs, RULES))).toEqual([[], [SECOND]]);
+});
+
+test("a proxy learns from the beats of another one that its own do not arrive there", () => {
+  expect(missedBeats(heard({ unheard: [FIRST] }), 0, RULES)).toEqual([{ by: SECOND, of: [FIRST] }]);
 });
