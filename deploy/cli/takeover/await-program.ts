@@ -20,6 +20,7 @@ export interface FirstAnswer {
 
 type Term = Pick<FenceMessage, "owner" | "epoch">;
 
+const WHY_MOVED = "hotspare events says why";
 const LOOK_MS = 100;
 /** A program that starts may be silent for as long as a host that publishes schema entries. */
 const QUIET_MS = 300_000;
@@ -54,6 +55,8 @@ export async function awaitProgram(
       // Until then requests wait for somebody to repair it.
       waitedMs - failedMs >= park.waitMs;
     const why = problem === null ? "" : `: ${problem}`;
+    if (look.type === "moved" && problem === null)
+      return { waitedMs, failure: `${term.owner} took it over, and lost it again. ${look.text}; ${WHY_MOVED}` };
     if (isOver)
       return { waitedMs, failure: `${term.owner} took it over, but its program did not answer${why}. ${look.text}` };
     await sleep(clock, LOOK_MS);

@@ -178,8 +178,11 @@ function startIncident(
   { nowMs, peers }: FailoverInputs,
 ): PoolView {
   // A primary that only had a problem, and then dies before anybody replaces it, is a new loss.
-  const isWorse = view.opinion === "sick" && type === "lost" && view.order === null && view.peerOrder === null;
-  if (view.incident !== null && !isWorse) return view;
+  const isWorse = view.opinion === "sick" && type === "lost";
+  // So is that of a host to which the last primary had handed the pool over.
+  const isOfSuccessor = view.incident?.cause.startsWith("not serving") && view.fenceSinceMs > view.incident.detectedMs;
+  const isNew = (isWorse || isOfSuccessor === true) && view.order === null && view.peerOrder === null;
+  if (view.incident !== null && !isNew) return view;
   const seenAtMs = Math.max(0, Math.round(troubleMs + peers.wallAheadMs));
   const incident: LossIncident = { cause, troubleMs, seenAtMs, detectedMs: nowMs, agreedMs: null, orderedMs: null };
   return { ...view, incident };

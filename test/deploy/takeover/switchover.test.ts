@@ -149,7 +149,7 @@ describe("switchover of a pool that runs a server", () => {
       };
     };
     const { code, err } = await switchover("--to", "host-b");
-    expect([code, err]).toEqual([69, expect.stringContaining("did not answer. host-c serves it now")]);
+    expect([code, err]).toEqual([69, expect.stringContaining("took it over, and lost it again. host-c serves it now")]);
   });
 
   test("waits until the server answers", async () => {

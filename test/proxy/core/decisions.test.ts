@@ -126,6 +126,14 @@ describe("after a handover by the primary", () => {
     expect(handsOver(new World().atWork()).after(1500).take()).toEqual(["host-c deposes 1"]);
   });
 
+  it("the loss of a successor that has just taken over has a cause of its own", () => {
+    const world = handsOver(new World().atWork()).after(1500);
+    const cause = (): string | undefined => [...world.state.pools.values()][0]?.incident?.cause;
+    expect(cause()).toMatch(/^not serving/);
+    world.heard(B, report(B, { fence: fence(C, 2) })).dead(C);
+    expect(cause()).toBe("refused");
+  });
+
   it("the next host is ordered at once when the named successor is down", () => {
     const world = new World().atWork().dead(C);
     world.take();
