@@ -125,7 +125,7 @@ const CURES: readonly (readonly [words: RegExp, follow: (words: readonly string[
     },
   ],
   [
-    /^write id: (\S+) in place of id: (\S+) in (\S+)$/,
+    /^write id: (\S+) in place of id: (\S+) in (\S+), and make the rest of that entry as it is at \S+$/,
     ([, right = "", wrong = "", file = ""]) =>
       writeFileSync(file, readFileSync(file, "utf8").replace(`id: ${wrong} `, `id: ${right} `)),
   ],

@@ -39,6 +39,9 @@ export function oddCopy(
   if (rival === undefined) return null;
   const [there, total, agreeing] = [namesOf(others), copies.length, copies.length - others.length];
   const replace = `replace ${file} by the copy from the machine of ${rival.node}`;
+  // With the id alone this machine would serve the pool with the program of another one.
+  const rename = (right: string, wrong: string): string =>
+    `write id: ${right} in place of id: ${wrong} in ${file}, and make the rest of that entry as it is at ${rival.node}`;
   const spread = `copy ${file} to the machines of ${there}`;
   const theirs =
     others.length === 1 ? `the copy of ${there} is the odd one` : `the copies of ${there} are the odd ones`;
@@ -48,8 +51,7 @@ export function oddCopy(
   // A pool that an import has filled has had few writes, so their numbers do not tell which pool is meant.
   if (sum(missing) > 0 && sum(added) > 0) {
     const [lost, begun] = [missing.join(", "), added.join(", ")];
-    const back =
-      missing.length === 1 && added.length === 1 ? `write id: ${lost} in place of id: ${begun} in ${file}` : replace;
+    const back = missing.length === 1 && added.length === 1 ? rename(lost, begun) : replace;
     return {
       reason: `both copies lack data: ${file} lacks ${withWrites(missing, writes)}, and that of ${there} lacks ${withWrites(added, writes)}`,
       mend: `decide which pool is to be served. For ${lost}, ${back}. For ${begun}, ${spread}`,
@@ -58,8 +60,7 @@ export function oddCopy(
   if (sum(missing) > sum(added)) {
     const reason = `${file} is the odd copy: it lacks ${withWrites(missing, writes)}`;
     const [lost = "", begun = ""] = [missing[0], added[0]];
-    if (missing.length === 1 && added.length === 1)
-      return { reason, mend: `write id: ${lost} in place of id: ${begun} in ${file}` };
+    if (missing.length === 1 && added.length === 1) return { reason, mend: rename(lost, begun) };
     const removal = `; if you removed ${missing.join(", ")} on purpose, ${spread} instead`;
     return { reason, mend: added.length === 0 ? `${replace}${removal}` : replace };
   }
