@@ -177,11 +177,14 @@ export class EarlyProgram {
     return await Promise.race([ended, followed, answers.then(() => followed)]);
   }
 
-  /** If the last primary serves again, the pool takes what somebody has changed there. A copy would replace that. */
+  /**
+   * Whether no other host has served since this one. It may be about to stop or to serve again, and then the pool takes what
+   * somebody changes in its folder between the two. It never takes a standby's copy.
+   */
   #mayBeTaken(): boolean {
     const { access, host } = this.#options;
     const { fence } = access;
-    return this.#changed.length > 0 && fence !== null && (fence.owner === host || fence.epoch <= this.#left.epoch);
+    return fence === null || fence.owner === host || fence.epoch <= this.#left.epoch;
   }
 
   /** Resolves at a takeover. */
@@ -221,7 +224,7 @@ export class EarlyProgram {
     const aside = await this.#published.copyTo(path, changed);
     if (path === data) {
       this.#changed = [];
-      this.#left.enter();
+      this.#left.leave(STANDBY);
     }
     if (aside !== null && changed.length > 0) this.#health.noticed(asideData({ data, aside, changed }, host));
     return path;

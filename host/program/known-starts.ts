@@ -30,16 +30,22 @@ export class KnownStarts {
     return this.#seen !== before;
   }
 
-  /** Stores it, and what people should read, because this host may lose the pool before they do. */
-  async remember(ms: number, health: ProgramHealth): Promise<void> {
+  /**
+   * Stores it, and what people should read, because this host may lose the pool before they do.
+   * @param ms `null`: the program has not answered yet, and may never do so.
+   */
+  async remember(ms: number | null, health: ProgramHealth): Promise<void> {
     const { access, host, log } = this.#options;
+    const own = health.notice;
+    if (ms === null && own === null) return;
     try {
       const { starts, notice } = await writeTo(access, (db, commit) => {
-        storeStart(db, host, ms);
-        return { starts: startsOf(db), notice: keepNotice(db, commit, health.notice) };
+        if (ms !== null) storeStart(db, host, ms);
+        return { starts: startsOf(db), notice: keepNotice(db, commit, own) };
       });
       this.#starts = starts;
-      if (health.notice === null && notice !== null) health.recall(notice);
+      // This host may have noticed something else meanwhile.
+      if (notice !== null && health.notice?.text === own?.text) health.recall(notice);
     } catch (error) {
       log.info({ reason: reasonOf(error) }, "the pool does not know how long the program took to start");
     }

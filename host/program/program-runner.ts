@@ -304,6 +304,7 @@ export class ProgramRunner implements PrimaryTask {
     try {
       void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
       void replaced.delete();
+      void this.#starts.remember(null, health);
       const look = folderScanner(folder, { clock, health: this.#health, signal: over.signal });
       // At once: a request that is sent again must find the next program.
       const scan = (): Promise<void> => look().catch((error: unknown) => (broken.reject(error), Promise.reject(error)));

@@ -3,7 +3,7 @@
  * changed it meanwhile: put a backup there, or run the program by hand.
  */
 import { createHash } from "node:crypto";
-import { existsSync, lstatSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, lstatSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { FastifyBaseLogger } from "fastify";
 import { rest, type Clock } from "../../../shared/clock.ts";
@@ -74,7 +74,9 @@ export class LeftFolder {
   use(epoch: number): void {
     // Without a moment in which the note is empty.
     const flag = existsSync(this.#note) ? "r+" : "w";
-    writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${USED}`, { flag });
+    const text = `${epoch} ${machineStart() ?? ""} ${USED}`;
+    writeFileSync(this.#note, text, { flag });
+    truncateSync(this.#note, text.length);
   }
 
   /**

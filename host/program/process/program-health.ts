@@ -213,7 +213,9 @@ export class ProgramHealth {
   /** Reports something about the data, such as what somebody has done to it past the pool, until people have had time to read it. */
   noticed(text: string, what = "the data of the program was changed from outside"): void {
     this.#options.log.warn({ reason: text }, what);
-    this.recall({ text: text.slice(0, MAX_LETTERS), forMs: NOTICE_MS });
+    // It stays for a day, and people must not take it for news of their last change.
+    const dated = `at ${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z: ${text}`;
+    this.recall({ text: dated.slice(0, MAX_LETTERS), forMs: NOTICE_MS });
   }
 
   /** Keeps a notice that will be true when the folder has the data of the pool: the vault may be gone as well. */

@@ -52,11 +52,14 @@ export interface StoredNotice {
 /** No request has this key: theirs are longer, or have a number. */
 const NOTICE = "notice";
 
-/** Stores a new notice. Returns the one that people should still read; `null`: there is none. */
+/** Stores a notice, unless the pool has a newer one. Returns the one that people should still read; `null`: there is none. */
 export function keepNotice(db: Db, { logTimeMs }: Commit, notice: StoredNotice | null): StoredNotice | null {
-  if (notice !== null)
-    db.prepare(KEEP).run(NOTICE, Math.floor(logTimeMs + notice.forMs), null, null, Buffer.from(notice.text));
   const row = db.prepare("select expires_ms, body from program_answers where key = ?").get(NOTICE);
   const forMs = Number(row?.["expires_ms"] ?? 0) - logTimeMs;
+  // All last equally long, so the newest one ends last.
+  if (notice !== null && notice.forMs >= forMs) {
+    db.prepare(KEEP).run(NOTICE, Math.floor(logTimeMs + notice.forMs), null, null, Buffer.from(notice.text));
+    return notice;
+  }
   return row === undefined || forMs <= 0 ? null : { text: Buffer.from(row["body"] as Uint8Array).toString(), forMs };
 }

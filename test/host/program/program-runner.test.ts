@@ -671,6 +671,8 @@ describe("a person changes the folder while its host is stopped", () => {
     access.become("primary");
     expect(await ask("GET")).toBe("2");
     expect(readFileSync(join(root, "data", "new.txt"), "utf8")).toBe("mine");
+    await until(() => runner.program?.notice !== undefined);
+    expect(runner.program?.notice).toMatch(/^at 2\d{3}-\S+Z: the pool continues with /);
   });
 
   test("a standby that starts its program early keeps the changed files, and says where", async () => {
