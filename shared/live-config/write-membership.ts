@@ -194,7 +194,7 @@ function proxyEntry({ id, listen, admin, advertise, gossip }: ProxyConfig): Entr
   };
 }
 
-function poolEntry({ id, writtenApp, routes, addresses, writtenPreferred }: PoolConfig): Entry {
+export function poolEntry({ id, writtenApp, routes, addresses, writtenPreferred }: PoolConfig): Entry {
   const isWhole = routes.length === 1 && routes[0]?.host === null && routes[0].path === "/";
   return {
     id,

@@ -25,6 +25,20 @@ test("a file that lacks only an added pool counts as the same configuration, and
   expect(out).toContain("later");
   expect(out).not.toContain("another configuration");
   await until(async () => (await run("jobs", "--pool", "later")).code === 0, { everyMs: 200 });
+  const [, entry] = /add to pools in the file of each machine: (\{.*\})/.exec((await run("doctor")).out) ?? [];
+  const mended = join(nodes.folder, "mended.yaml");
+  writeFileSync(mended, `${readFileSync(unwritten, "utf8")}pools: [{ id: main }, ${entry}]\n`);
+  const after = await hotspare(["doctor", "--config", mended], { clock: systemClock });
+  expect(after.out).not.toMatch(/lacks pools|another configuration/);
+  expect(after.out).toContain("mended.yaml is valid, and so is that of 3 nodes");
+  // A machine with another secret learns no decisions, like one whose certificate has expired.
+  const stranger = join(nodes.folder, "stranger.yaml");
+  writeFileSync(join(nodes.folder, "other.key"), "ab".repeat(32), { mode: 0o600 });
+  writeFileSync(stranger, readFileSync(unwritten, "utf8").replace("cluster.key", "other.key"));
+  for (const command of ["status", "doctor"])
+    expect((await hotspare([command, "--config", stranger], { clock: systemClock })).out).not.toContain(
+      "another configuration",
+    );
   for (const words of [["jobs"], ["undo", "--at", "1 second ago", "--dry-run"]])
     expect((await run(...words)).err).toContain("name a pool with --pool; it has main, later");
 });

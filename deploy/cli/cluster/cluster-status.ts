@@ -51,6 +51,8 @@ export interface ProxyAnswer extends Readonly<Required<Omit<ProxyNodeStatus, Uns
 export interface ClusterStatus extends Omit<View, "proxies" | "addresses" | "self" | "workers" | "members"> {
   /** Hash of the configuration of this command. A host with another hash has another copy of the file. */
   readonly configHash: string;
+  /** No host has told this command what other commands have added, so a node with another hash may have the same file. */
+  readonly lacksDecisions?: true;
   readonly proxies: readonly ProxyAnswer[];
   /** Floating addresses with their holders; empty without any, and if no proxy answered. */
   readonly addresses: readonly ClusterAddress[];
@@ -101,7 +103,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     ...NOT_SHOWN,
     copyOf: config.copyOf,
     ...shown,
-    configHash: await expectedHash(config, chosen, asking),
+    ...(await expectedHash(config, chosen, asking)),
     proxies: asked.map(({ id, view, reason, isUntrusted = false }) => {
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
@@ -129,11 +131,21 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
 }
 
 /** Nodes run with what commands have added, also if they cannot write it into their files. Only hosts know those decisions. */
-async function expectedHash(config: Config, { hosts }: View, { snapshot }: StatusQuery): Promise<string> {
-  const differs = hosts.some(({ configHash }) => configHash !== null && configHash !== config.hash);
+async function expectedHash(
+  config: Config,
+  view: View,
+  { snapshot }: StatusQuery,
+): Promise<Pick<ClusterStatus, "configHash" | "lacksDecisions">> {
+  const differs = view.hosts.some(({ configHash }) => configHash !== null && configHash !== config.hash);
   const signed = differs ? await snapshot?.() : null;
-  return signed ? effectiveConfig(config, signed.decisions).hash : config.hash;
+  if (signed?.hosts.some(({ report }) => report !== null))
+    return { configHash: effectiveConfig(config, signed.decisions).hash };
+  return { configHash: config.hash, ...(differs && hasOtherPools(config, view) && { lacksDecisions: true }) };
 }
+
+/** Returns whether the nodes have more pools than the file, as after `pool add`. */
+export const hasOtherPools = (config: Pick<Config, "pools">, { pools }: Pick<View, "pools">): boolean =>
+  config.pools.length < pools.length && config.pools.every(({ id }) => pools.some((pool) => pool.id === id));
 
 /** Describes a proxy that this machine cannot ask, for example because it runs elsewhere, from the reports of other proxies. */
 function heardOf(

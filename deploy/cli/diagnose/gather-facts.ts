@@ -68,6 +68,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   ]);
   return {
     config,
+    unwritten: config.pools.filter(({ id }) => file.pools.every((pool) => pool.id !== id)),
     wallMs: context.clock.wallMs(),
     own,
     outgoingPorts: readOutgoingPorts(),

@@ -129,20 +129,21 @@ const poolRemarks = ({
   ...jobRemarks(jobs),
 ];
 
-function hostTable({ hosts, pools, configHash }: ClusterStatus, { colours, own }: StatusLook): string {
+function hostTable(status: ClusterStatus, { colours, own }: StatusLook): string {
+  const { hosts, pools } = status;
   const rows = hosts.map((host) => [
     nodeName(host.id, own),
     healthText(host.health, colours),
     host.health === "up" ? roleText(host, pools) : null,
     host.release ?? host.version,
     clockText(host),
-    safeText([...configRemark(host, configHash), ...nodeRemarks(host)].join("; ")),
+    safeText([...configRemark(host, status), ...nodeRemarks(host)].join("; ")),
   ]);
   return plainTable(["host", "health", "role", "version", "clock", "remarks"], rows);
 }
 
-const configRemark = ({ configHash }: Pick<HostStatus, "configHash">, ownHash: string): readonly string[] =>
-  configHash === null || configHash === ownHash ? [] : ["another configuration"];
+const configRemark = ({ configHash }: Pick<HostStatus, "configHash">, own: ClusterStatus): readonly string[] =>
+  configHash === null || configHash === own.configHash || own.lacksDecisions ? [] : ["another configuration"];
 
 /** An older proxy does not report the error of the offset. */
 function clockText({ clockOffsetMs, clockErrorMs }: Clocked): string | null {
@@ -153,7 +154,8 @@ function clockText({ clockOffsetMs, clockErrorMs }: Clocked): string | null {
 
 type Clocked = Pick<HostStatus, "clockOffsetMs" | "clockErrorMs">;
 
-function proxyTable({ proxies, configHash }: ClusterStatus, { colours, own }: StatusLook): string {
+function proxyTable(status: ClusterStatus, { colours, own }: StatusLook): string {
+  const { proxies } = status;
   const rows = proxies.map((proxy) => [
     nodeName(proxy.id, own),
     healthText(proxy.health, colours),
@@ -161,7 +163,7 @@ function proxyTable({ proxies, configHash }: ClusterStatus, { colours, own }: St
     clockText(proxy),
     safeText(
       [
-        ...configRemark(proxy, configHash),
+        ...configRemark(proxy, status),
         ...nodeRemarks(proxy),
         ...(proxy.agrees === false && proxy.differs ? [proxy.differs] : []),
       ].join("; "),

@@ -41,7 +41,9 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
       const first = isProxy
         ? "It finishes its requests, and clients use the other proxies."
         : "Its pools move to other hosts first. No request fails.";
-      return { question: `Take ${id} offline?`, effects: [first, stays], button: `Take ${id} offline` };
+      const missing = membersTrouble(await askMembers(client.config, order.context));
+      const effects = [first, stays, ...(missing === null ? [] : [`Before you stop a machine: ${missing}.`])];
+      return { question: `Take ${id} offline?`, effects, button: `Take ${id} offline` };
     }
     return {
       question: `${id} is the last that can do its work. Take it offline all the same?`,

@@ -2,6 +2,8 @@
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
+import { poolEntry } from "../../../../shared/live-config/write-membership.ts";
+import { hasOtherPools } from "../../cluster/cluster-status.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
   ok,
@@ -20,6 +22,7 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   const { config } = facts;
   return [
     ...copies(facts),
+    ...unwrittenPools(facts),
     ...viewLines(facts, SUBJECT),
     ...restarts(doctorView(facts)),
     ...machines(config),
@@ -40,6 +43,18 @@ const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
     ),
   );
 
+/** The shipped units give nodes no right to write their file. */
+const unwrittenPools = ({ config, unwritten = [] }: DoctorFacts): readonly FindingLine[] =>
+  unwritten.length === 0
+    ? []
+    : [
+        warning(
+          SUBJECT,
+          `${config.file} lacks pools that a command has added, so their routes and applications would be lost with the vault`,
+          `add to pools in the file of each machine: ${unwritten.map((pool) => JSON.stringify(poolEntry(pool))).join(", ")}`,
+        ),
+      ];
+
 function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;
   const hosts = respondingHosts(facts);
@@ -50,6 +65,8 @@ function copies(facts: DoctorFacts): readonly FindingLine[] {
     hash === null ? [] : [{ node, hash, pendingRestart, differences: facts.differences.get(node) ?? null }],
   );
   const others = known.filter(({ hash }) => hash !== config.hash).map(({ node }) => node);
+  if (others.length > 0 && hosts.length === 0 && hasOtherPools(config, status))
+    return [ok(SUBJECT, `${config.file} is valid. No host says what commands have added, so it is not compared`)];
   if (others.length === 0)
     return [
       ok(SUBJECT, `${config.file} is valid${known.length > 0 ? `, and so is that of ${known.length} nodes` : ""}`),
