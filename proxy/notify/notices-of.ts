@@ -31,11 +31,11 @@ export function noticesOf(
   const moving = status.pools.filter(({ state }) => state === "taking-over");
   const working = moving.flatMap(({ id, trouble }) => (isWork(trouble) ? [longWork(id, trouble)] : []));
   const found = [...working, ...all.filter(({ tone }) => tone !== "moving")].map(
-    ({ tone, headline, detail, steps }, rank): Notice => {
+    ({ tone, headline, detail, steps, kind }, rank): Notice => {
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = headline.slice(0, MAX_ABOUT);
-      return { about, headline: asSeen(headline, status), detail, steps, isBad, rank, lastsMs };
+      return { about, headline: asSeen(headline, status), detail, steps, kind, isBad, rank, lastsMs };
     },
   );
   return { found, isMoving: moving.length > working.length };

@@ -11,6 +11,8 @@ export interface Notice {
   readonly headline: string;
   readonly detail: string;
   readonly steps: readonly NoticeStep[];
+  /** The same for matters that differ only in which pools they name. */
+  readonly kind?: string | undefined;
   /** Whether clients notice it. */
   readonly isBad: boolean;
   /** Its place among the findings of the moment: what clients notice comes first. */
@@ -69,10 +71,18 @@ export function observe(before: Matters, found: readonly Notice[], isMoving: boo
   for (const notice of found) {
     const known = before.get(notice.about);
     const isSame = known !== undefined && (known.due.size > 0 || isThere(known, nowMs));
-    const [sinceMs, due] = isSame ? [known.sinceMs, known.due] : [nowMs, new Map<string, number>()];
+    const [sinceMs, due] = isSame ? [known.sinceMs, known.due] : [beginOf(notice, before, nowMs), new Map()];
     after.set(notice.about, { notice, sinceMs, goneMs: null, due });
   }
   return new Map([...after].slice(-MAX_MATTERS));
+}
+
+/** Otherwise nobody would be told of a pool that stays down while others come and go. */
+function beginOf({ kind }: Notice, before: Matters, nowMs: number): number {
+  const untold = [...before.values()].filter(
+    ({ notice, goneMs, due }) => kind !== undefined && notice.kind === kind && goneMs === null && due.size === 0,
+  );
+  return Math.min(nowMs, ...untold.map(({ sinceMs }) => sinceMs));
 }
 
 export const isThere = ({ goneMs }: Matter, nowMs: number): boolean => goneMs === null || nowMs - goneMs < FLICKER_MS;

@@ -19,6 +19,8 @@ export interface Finding {
   readonly headline: string;
   readonly detail: string;
   readonly steps: readonly Step[];
+  /** The same for findings that differ only in which pools they name. */
+  readonly kind?: string;
   /** Other events say when it began. */
   readonly hasEvents?: true;
   /** The same in a terminal, with longer cures. Absent: the doctor probes this itself, and knows more. */

@@ -38,11 +38,13 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
   return [
     ...vaultAway(view).map(withEvents),
-    ...refusingWrites(view),
-    ...failing(view),
+    ...refusingWrites(view).map(ofKind("refusing")),
+    ...failing(view).map(ofKind("failing")),
     ...causes,
     ...(reach.get("bad") ?? []),
-    ...unserved({ ...view, pools: unrouted }, around).map(withEvents),
+    ...unserved({ ...view, pools: unrouted }, around)
+      .map(withEvents)
+      .map(ofKind("unserved")),
     // The pool that is being taken over may be the empty one in its place.
     ...lostFindings(view),
     ...takingOver(view).map(withEvents),
@@ -61,6 +63,10 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...differentConfigurations(view),
   ];
 }
+
+const ofKind =
+  (kind: string) =>
+  (finding: Finding): Finding => ({ ...finding, kind });
 
 function isAboutToMove({ id, state, next }: PoolStatus, { maintenance }: ProxyStatus, { waitingMs }: Around): boolean {
   const ms = waitingMs(id);

@@ -119,6 +119,15 @@ describe("two proxies", () => {
     expect(site.told).toEqual([BEGUN, OVER, BEGUN]);
   });
 
+  it("tell of a pool that stays down, although the list of such pools keeps changing", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    for (const names of ["a, b and c", "b and c", "c"]) {
+      site.found = [{ ...notice(`${names} not served.`), kind: "unserved" }];
+      site.run(35);
+    }
+    expect(site.told).toEqual([expect.stringContaining("b and c not served")]);
+  });
+
   it("give no all-clear while requests fail for a new reason, but tell both together", () => {
     const site = new Site("proxy-1", "proxy-2");
     site.found = [DOWN];
