@@ -699,3 +699,12 @@ describe("a person changes the folder while its host is stopped", () => {
     expect(alarmsOf([entry])).toEqual([expect.stringMatching(/on the machine of host-a, but another host has served/)]);
   });
 });
+
+test("a host that stops leaves no write-ahead log, also if the program is a grandchild that takes long to die", async () => {
+  const large = `globalThis.kept = Buffer.alloc(400_000_000, 1); ${COUNTER}`;
+  runner = startWith("", { command: `'${process.execPath}' -e '${large}' >/dev/null 2>&1; true` });
+  access.become("primary");
+  await ask("POST");
+  await runner.stop();
+  expect(existsSync(join(root, "data", "app.db-wal"))).toBe(false);
+});
