@@ -43,7 +43,8 @@ export function findTransferPlace({ from, fromPool, pool, vaultPlace }: PlaceOpt
     : placeOf(dirname(dirname(real)), parsePoolId(basename(real)));
   if (fromPool !== null && place.pool !== fromPool) throw unusable(from, `it is pool ${place.pool}, not ${fromPool}`);
   if (!isFolder(place.folder)) {
-    const others = readdirSync(dirname(place.folder)).slice(0, MAX_NAMES).join(", ");
+    const pools = dirname(place.folder);
+    const others = isFolder(pools) ? readdirSync(pools).slice(0, MAX_NAMES).join(", ") : "";
     const advice = `If the pool has another id there, name it with --pool${others === "" ? "" : `. It has: ${others}`}`;
     throw unusable(from, `there is no folder ${place.folder}. ${advice}`);
   }
