@@ -1,8 +1,10 @@
 /** What `hotspare status` says of a program that runs, and does not work. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { afterEach, expect, test } from "vitest";
+import { join } from "node:path";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { diagnoseProgram } from "../../../host/program/process/diagnose-program.ts";
 import { quickClock } from "../../quick-clock.ts";
 import { until } from "../../until.ts";
@@ -24,7 +26,8 @@ test("a program that hangs is named with the cure, and one that works on a long 
   const found: string[] = [];
   const clock = quickClock;
   const program = { pid: server.pid ?? 0, port: Number(String(port)) };
-  const folder = { path: tmpdir(), hasDatabase: true };
+  const folder = { path: mkdtempSync(join(tmpdir(), "hs-diagnose-")), hasDatabase: true };
+  onTestFinished(() => rmSync(folder.path, { recursive: true }));
   const health = { found: (problem: string) => void found.push(problem) };
   const ended = diagnoseProgram(
     { pool: "notes", program, folder, requests: new Set(["long"]), health, clock },
