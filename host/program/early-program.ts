@@ -117,7 +117,7 @@ export class EarlyProgram {
     for (;;)
       try {
         return await access.read({ type: "linearizable" }, (db) => {
-          early.follow(db, this.#wholeFiles(db, Number.POSITIVE_INFINITY));
+          early.follow(db, this.#wholeFiles(db, Number.POSITIVE_INFINITY), "last");
           return early.mark;
         });
       } catch (error) {
@@ -202,7 +202,7 @@ export class EarlyProgram {
       try {
         await access.read({ type: "local" }, (db) => {
           this.#published.follow(db, FOLLOW_BYTES);
-          early.follow(db, this.#wholeFiles(db, FOLLOW_BYTES));
+          early.follow(db, this.#wholeFiles(db, FOLLOW_BYTES), "early");
         });
       } catch (error) {
         if (!isBusy(error)) throw error;

@@ -19,7 +19,7 @@ import { DatabaseSync } from "node:sqlite";
 import { zstdDecompressSync } from "node:zlib";
 import type { Db, Row } from "../../store/sqlite/db.ts";
 import { overwritePages } from "./overwrite-pages.ts";
-import { stateOf } from "./folder-files.ts";
+import { isEmptyFile, stateOf } from "./folder-files.ts";
 import { ProgramFolder, type Database } from "./program-folder.ts";
 import { hasPartsOf } from "../tables/program-parts.ts";
 import { blockOf, filesOf, numbersAfter, versionOf } from "../tables/program-tables.ts";
@@ -52,9 +52,10 @@ export class EarlyFolder {
 
   /**
    * Makes the folder equal to the pool. `large` returns where a copy of a large file is, or `null` if there is none yet.
+   * Before the `last` time it leaves empty files of the program, because one may be about to become a database.
    * @throws what `isBusy` recognises, or an error after which the program has to start anew.
    */
-  follow(db: Db, large: (path: string) => string | null): void {
+  follow(db: Db, large: (path: string) => string | null, time: "early" | "last"): void {
     const { folder } = this;
     const files: Files = new Map(filesOf(db).map((row) => [String(row["path"]), row]));
     const isKnown = folder.scan() === null;
@@ -70,7 +71,7 @@ export class EarlyFolder {
       const numbers = (newer.get(name) ?? []).map(({ number }) => Number(number));
       this.#followDatabase(name, { db, row, numbers });
     }
-    this.#followFiles(db, files, large);
+    this.#followFiles(db, files, large, time);
     if (folder.hasLongLog) folder.emptyLogs();
     this.#version = versionOf(db);
   }
@@ -131,14 +132,15 @@ export class EarlyFolder {
     return connection;
   }
 
-  #followFiles(db: Db, files: Files, large: (path: string) => string | null): void {
+  #followFiles(db: Db, files: Files, large: (path: string) => string | null, time: "early" | "last"): void {
     const { folder } = this;
     const own = new Set(folder.changes().changed.map(({ path }) => path));
     const others = [...files].filter(([path]) => !folder.databases.has(path));
     const wanted = others.filter(
       ([path, { version }]) => own.has(path) || !folder.files.has(path) || Number(version) > this.#version,
     );
-    const extra = [...folder.files.keys()].filter((path) => !files.has(path));
+    const stays = (path: string): boolean => time === "early" && isEmptyFile(folder.files.get(path) ?? "");
+    const extra = [...folder.files.keys()].filter((path) => !files.has(path) && !stays(path));
     if (wanted.length + extra.length === 0) return;
     const states = new Map<string, string | null>();
     for (const path of extra) {

@@ -47,6 +47,9 @@ export function stateOf(file: string): FileState | null {
   return { inode, text: found.isDirectory() ? "folder" : `${inode} ${size} ${mtimeNs} ${mode}` };
 }
 
+/** For the text of a state. */
+export const isEmptyFile = (state: string): boolean => state.split(" ")[1] === "0";
+
 export const beginsWith = (file: string, text: string): boolean =>
   withFile(file, (descriptor) => {
     const bytes = Buffer.alloc(text.length);

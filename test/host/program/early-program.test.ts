@@ -185,7 +185,12 @@ test.each([
   expect(await program.take()).toBeNull();
 });
 
-test("a program with a database of its own does not count as ready", async () => {
-  start({ does: `new DatabaseSync(process.env.DATA + "/own.db").exec("create table t (a)")` });
+test.each([
+  ["at once", ""],
+  // Until then it is an empty file, which the host deletes as it does all files that the pool does not have.
+  ["after the host has looked", `while (fs.existsSync(process.env.DATA + "/own.txt"));`],
+])("a program that fills a database of its own %s does not count as ready", async (_, waits) => {
+  const opens = `const own = new DatabaseSync(process.env.DATA + "/own.db"); own.exec("pragma journal_mode = off");`;
+  start({ does: `${opens} ${waits} own.exec("create table t (a)")` });
   await until(() => early?.problem?.includes("different databases") === true);
 });

@@ -178,7 +178,7 @@ test("a server that started in advance gets a large file when the copy of its ho
   write("film.mp4", randomBytes(12 * MIB));
   await publish();
   const followEarly = (): Promise<void> =>
-    pool.read((db) => early.follow(db, (path) => (copy.follow(db, MIB) ? copy.locate(path) : null)));
+    pool.read((db) => early.follow(db, (path) => (copy.follow(db, MIB) ? copy.locate(path) : null), "last"));
   await expect(followEarly()).rejects.toSatisfy(isBusy);
   await follow();
   await followEarly();
