@@ -16,21 +16,27 @@ import type { RequestHead } from "../http1/request-head.ts";
 import { refusedEntry, type AccessEntry, type Asker } from "./request/access-entry.ts";
 import type { AnnouncedClient } from "./client/announced-clients.ts";
 import { ClientConnection } from "./client/client-connection.ts";
-import { AddressedContext, type Addressed, type Plane } from "./client/addressed-context.ts";
+import { AddressedContext, type Plane } from "./client/addressed-context.ts";
 import type { UpgradingClient } from "./client/client-context.ts";
 import { ClientListener, type ManagedConnection } from "./client/client-listener.ts";
 import { PlainContext } from "./client/plain-context.ts";
 import { RefusedUpgrade } from "./client/refused-upgrade.ts";
 import type { Client } from "./request/client.ts";
 import { atIntervals } from "./at-intervals.ts";
+import { balancerHealth, HEALTH_PATH } from "./request/balancer-health.ts";
 import { accessLines, isPreflight, PREFLIGHT_RESPONSE } from "./request/cross-origin.ts";
 import { Exchange } from "./request/exchange.ts";
 import { plainAddress } from "./client/client-origin.ts";
 import type { ForwardedClient } from "./client/forwarded-headers.ts";
 import { MAX_RELEASED } from "./request/park-requests.ts";
 import { H2Connection } from "./client/h2-connection.ts";
-import { PoolRelay, type FailedRequest, type InvalidResponse, type RelayContext } from "./request/pool-relay.ts";
-import { EarlyRequests } from "./early-requests.ts";
+import {
+  PoolRelay,
+  type Addressed,
+  type FailedRequest,
+  type InvalidResponse,
+  type RelayContext,
+} from "./request/pool-relay.ts";
 import { PoolTable } from "./pool-table.ts";
 import {
   errorResponse,
@@ -79,8 +85,6 @@ export interface DataPlaneOptions {
 }
 
 const PSEUDONYM_DIGITS = 12;
-/** The only path of the public listener that the proxy answers itself. */
-const HEALTH_PATH = "/.well-known/hotspare/health";
 
 export class DataPlane implements Traffic, Plane {
   readonly #options: DataPlaneOptions;
@@ -95,8 +99,8 @@ export class DataPlane implements Traffic, Plane {
   #trusted: TrustedProxies;
   #relays: ReadonlyMap<PoolId, PoolRelay>;
   #table: PoolTable;
-  /** `null`: some pool has had a route. */
-  #early: EarlyRequests | null = new EarlyRequests();
+  /** No pool has had a route. Until a host has answered, the proxy knows only its file, which may lack added pools. */
+  #isEarly = true;
   #number = 0;
 
   constructor(options: DataPlaneOptions) {
@@ -141,7 +145,7 @@ export class DataPlane implements Traffic, Plane {
     this.#relays = new Map(settings.pools.map((pool) => [pool.id, this.#relayOf(pool, before)]));
     this.#table = new PoolTable(settings.pools);
     this.#upstreams.keep({ pools: new Set(this.#relays.keys()), addresses: new Set(addresses.values()) });
-    this.#early?.sort(before.values(), false);
+    for (const relay of before.values()) relay.chooseAgain();
     // Runs last, because clients of a removed pool may retry at once and must meet the complete new table.
     for (const [pool, relay] of before) if (!this.#relays.has(pool)) relay.gate.close("gone");
     this.#export();
@@ -153,9 +157,10 @@ export class DataPlane implements Traffic, Plane {
   }
 
   setRoute(pool: PoolId, route: PoolRoute): void {
-    const early = route === null ? null : this.#early;
-    if (early !== null) this.#early = null;
-    early?.sort(this.#relays.values(), true);
+    if (route !== null && this.#isEarly) {
+      this.#isEarly = false;
+      for (const relay of this.#relays.values()) relay.chooseAgain();
+    }
     this.#relays.get(pool)?.setRoute(route);
   }
 
@@ -221,18 +226,15 @@ export class DataPlane implements Traffic, Plane {
 
   exchange(client: Client, pool?: Addressed): Exchange | null {
     if (client.head.target.path === HEALTH_PATH) {
-      client.respondLocally(this.#health(), "");
+      client.respondLocally(balancerHealth([...this.#relays.values()], this.#listener.stops), "");
       return null;
     }
     const requestId = this.nextId();
     const destination = this.#findRelay(client.head, requestId, pool);
     if (destination.type === "found") {
       const { config } = destination.relay;
-      if (config.cors.length === 0 || !isPreflight(client.head)) {
-        const exchange = new Exchange(client, requestId, destination.relay);
-        this.#early?.add(exchange, () => this.#relayFor(client.head, pool));
-        return exchange;
-      }
+      if (config.cors.length === 0 || !isPreflight(client.head))
+        return new Exchange(client, requestId, destination.relay, pool);
       const { status } = PREFLIGHT_RESPONSE;
       this.#context.accessLog?.({ ...refusedEntry(client, requestId, status), pool: config.id });
       client.respondLocally(PREFLIGHT_RESPONSE, "");
@@ -254,8 +256,7 @@ export class DataPlane implements Traffic, Plane {
     const requestId = this.nextId();
     const destination = this.#findRelay(head, requestId, pool);
     if (destination.type === "found") {
-      const exchange = new UpgradeExchange(client, requestId, destination.relay);
-      this.#early?.add(exchange, () => this.#relayFor(head, pool));
+      const exchange = new UpgradeExchange(client, requestId, destination.relay, pool);
       this.#listener.replace(socket, exchange);
       return exchange.start();
     }
@@ -264,29 +265,15 @@ export class DataPlane implements Traffic, Plane {
     socket.end(formatLocalResponse(destination.answer, ""));
   }
 
-  /**
-   * Tells a balancer whether to send requests here. Requests wait while a host takes over, so that alone is no reason to send them
-   * elsewhere.
-   */
-  #health(): LocalResponse {
-    const relays = [...this.#relays.values()];
-    const isReady = !this.#listener.stops && (relays.length === 0 || relays.some(({ hasChance }) => hasChance));
-    const reason = this.#listener.stops ? "this proxy is stopping" : "no host has served for longer than requests wait";
-    const body = `${JSON.stringify(isReady ? { ready: true } : { ready: false, reason })}\n`;
-    return {
-      status: isReady ? 200 : 503,
-      fields: {
-        "content-type": "application/json",
-        "content-length": String(Buffer.byteLength(body)),
-        "cache-control": "no-store",
-      },
-      body,
-    };
-  }
-
   #relayFor({ target }: RequestHead, addressed?: Addressed): PoolRelay | undefined {
     const pool = addressed?.() ?? this.#table.poolOf(target);
     return pool === null ? undefined : this.#relays.get(pool);
+  }
+
+  #relayNow(head: RequestHead, addressed: Addressed | undefined, present: PoolRelay): PoolRelay | null {
+    if (this.#isEarly) return this.#relayFor(head, addressed) ?? present;
+    // A request for a pool that was removed must not go to one that happens to match its path.
+    return this.#relays.get(present.config.id) === present ? (this.#relayFor(head, addressed) ?? null) : present;
   }
 
   #findRelay(head: RequestHead, requestId: string, addressed?: Addressed): Destination {
@@ -303,7 +290,7 @@ export class DataPlane implements Traffic, Plane {
     // Its pool may become known in a moment. Until then it waits at any other.
     const relay =
       this.#relayFor(head, addressed) ??
-      (this.#early === null ? undefined : [...this.#relays.values()].find(({ exported }) => exported === null));
+      (this.#isEarly ? [...this.#relays.values()].find(({ exported }) => exported === null) : undefined);
     if (relay !== undefined) return { type: "found", relay };
     return { type: "answered", answer: errorResponse("HS_NO_ROUTE", { target: target.path }, requestId) };
   }
@@ -313,7 +300,7 @@ export class DataPlane implements Traffic, Plane {
     const isH2 = (socket as Partial<TLSSocket>).alpnProtocol === "h2";
     const pool = this.#table.poolAt(socket);
     const addressed = pool === null ? () => this.#table.poolAt(socket) : () => pool;
-    const own = pool === null && this.#early === null ? this : new AddressedContext(this, addressed);
+    const own = pool === null && !this.#isEarly ? this : new AddressedContext(this, addressed);
     const context = isPlain ? new PlainContext(own, () => this.#settings.issued) : own;
     if (!isH2) return new ClientConnection(socket, client, context);
     return new H2Connection({ socket, client, context, streamLimit: this.#streamLimit });
@@ -349,6 +336,7 @@ export class DataPlane implements Traffic, Plane {
       upgrades: new UpgradeUpstream(data),
       metrics: this.#metrics,
       pseudonym: this.#pseudonym,
+      relayNow: (head, addressed, present) => this.#relayNow(head, addressed, present),
       addressOf: (host) => {
         const address = settings().addresses.get(host);
         assert(address !== undefined, `host ${host} is configured`);

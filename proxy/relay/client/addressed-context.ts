@@ -1,14 +1,11 @@
 /** What connections to a pool's own address need of the data plane: all their requests are for that pool. */
 import type { Socket } from "node:net";
-import type { PoolId } from "../../../shared/ids.ts";
 import type { RequestHead } from "../../http1/request-head.ts";
+import type { Addressed } from "../request/pool-relay.ts";
 import type { Asker } from "../request/access-entry.ts";
 import type { Client } from "../request/client.ts";
 import type { Exchange } from "../request/exchange.ts";
 import type { ClientContext, UpgradingClient } from "./client-context.ts";
-
-/** Returns the pool to whose own address a client has connected; `null`: the routes decide. */
-export type Addressed = () => PoolId | null;
 
 /** A data plane that can be told the pool of a request. */
 export interface Plane extends ClientContext {

@@ -16,7 +16,7 @@ import { WsFrameBoundary, RESTART_FRAME } from "./ws-frame-boundary.ts";
 import { REJECT_CODES, type OpenRoute, type RejectReason, type ParkedRequest } from "../request/park-requests.ts";
 import { dateLine, requestIdHeaders, parkedLine } from "../request/forwarded-head.ts";
 import type { InFlightRequest } from "../request/in-flight-requests.ts";
-import type { PoolRelay } from "../request/pool-relay.ts";
+import type { Addressed, PoolRelay } from "../request/pool-relay.ts";
 import { errorResponse, formatLocalResponse } from "../request/problem-response.ts";
 import type { UpgradeHeaders, UpgradeListener } from "../upstream/upgrade-upstream.ts";
 import { ParkTimer } from "../request/park-timer.ts";
@@ -33,6 +33,7 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
   readonly isIdle = false;
   readonly #client: UpgradingClient;
   readonly #requestId: string;
+  readonly #addressed: Addressed | undefined;
   #relay: PoolRelay;
   /** Among the requests in progress. */
   #place: number;
@@ -50,7 +51,8 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
 
   readonly #beganMs: number;
 
-  constructor(client: UpgradingClient, requestId: string, relay: PoolRelay) {
+  constructor(client: UpgradingClient, requestId: string, relay: PoolRelay, addressed?: Addressed) {
+    this.#addressed = addressed;
     this.#client = client;
     this.#requestId = requestId;
     this.#relay = relay;
@@ -73,9 +75,11 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
     this.#waiting.start(() => gate.enter(this, PARKED_BYTES + this.#rest.length, config.park.waitMs));
   }
 
-  moveTo(relay: PoolRelay | null): void {
-    // It was refused, and its connection is about to close.
-    if (this.#status !== null) return;
+  chooseAgain(): void {
+    // With a status it was refused, and its connection is about to close.
+    if (this.#route !== null || this.#status !== null) return;
+    const relay = this.#relay.context.relayNow(this.#client.head, this.#addressed, this.#relay);
+    if (relay === this.#relay) return;
     this.#relay.gate.leave(this);
     this.#waiting.stop();
     if (relay === null) return this.#refuse("HS_NO_ROUTE");

@@ -19,12 +19,13 @@ import { beginResponse, ResponseDelivery } from "./response-delivery.ts";
 import { EMPTY_BODY, ReplayBuffer } from "../upstream/replay-buffer.ts";
 import type { Client } from "./client.ts";
 import { LATE_MS, LateAnswer } from "./late-answer.ts";
+import { letFinish } from "./let-finish.ts";
 import { RetryBudget, type AttemptOutcome } from "./retry-budget.ts";
 import { REJECT_CODES, type OpenRoute, type RejectReason, type ParkedRequest } from "./park-requests.ts";
 import { parkedLine } from "./forwarded-head.ts";
 import { outgoingRequest } from "./upstream-request.ts";
 import type { InFlightRequest } from "./in-flight-requests.ts";
-import type { FailedRequest, PoolRelay } from "./pool-relay.ts";
+import type { Addressed, FailedRequest, PoolRelay } from "./pool-relay.ts";
 import { errorResponse } from "./problem-response.ts";
 import type { AttemptListener, UpstreamConnection } from "../upstream/upstream-connection.ts";
 import { ParkTimer } from "./park-timer.ts";
@@ -44,6 +45,7 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   readonly buffersFirst: boolean;
   readonly #client: Client;
   readonly #requestId: string;
+  readonly #addressed: Addressed | undefined;
   #relay: PoolRelay;
   /** Among the requests in progress. */
   #place: number;
@@ -65,16 +67,16 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   /** Whether the host of this attempt waits for the start of its server. */
   #isHeld = false;
 
-  constructor(client: Client, requestId: string, relay: PoolRelay) {
+  constructor(client: Client, requestId: string, relay: PoolRelay, addressed?: Addressed) {
+    this.#addressed = addressed;
     this.#client = client;
     this.#requestId = requestId;
     this.#relay = relay;
     this.#beganMs = relay.context.clock.monotonicMs();
     this.#retries = new RetryBudget(client.head.method, relay.config.replay);
     this.#parkTimer = new ParkTimer(relay.context.clock);
-    const { framing } = client.head;
-    const limits = hasPayload(framing) ? relay.bodyLimits(client.head) : null;
-    this.buffersFirst = limits !== null && limits.disk !== null && framing.type === "length";
+    const limits = hasPayload(client.head.framing) ? relay.bodyLimits(client.head) : null;
+    this.buffersFirst = limits !== null && limits.disk !== null && client.head.framing.type === "length";
     this.body = limits === null ? EMPTY_BODY : new ReplayBuffer({ source: client, ...limits });
     this.#place = relay.add(this);
   }
@@ -96,14 +98,12 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     this.#park("enter");
   }
 
-  moveTo(relay: PoolRelay | null): void {
+  chooseAgain(): void {
+    const relay = this.waits ? this.#ownRelay() : this.#relay;
+    if (relay === this.#relay) return;
     this.#relay.gate.leave(this);
     if (this.#parkTimer.hasStarted) this.#parkTimer.stop();
-    if (relay === null) return this.#fail("HS_NO_ROUTE");
-    this.#relay.remove(this.#place, this);
-    [this.#relay, this.#place] = [relay, relay.add(this)];
-    this.#retries = new RetryBudget(this.#client.head.method, relay.config.replay);
-    if (this.#parkTimer.hasStarted) this.start();
+    this.#moveTo(relay);
   }
 
   go(route: OpenRoute, settled: () => void): void {
@@ -204,10 +204,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     this.#attempt = null;
     if (sent && this.#route !== null) this.#relay.gate.onConnectionLost(this.#route);
     this.#endTurn();
-    if (this.#delivery?.streams === true) {
-      if (this.#delivery.head.isEventStream) return this.#endEvents(this.#delivery.head);
-      return this.#breakOff();
-    }
+    if (this.#delivery?.streams === true)
+      return this.#delivery.head.isEventStream ? this.#endEvents(this.#delivery.head) : this.#breakOff();
     if (!sent) this.#parkTimer.countAttempt();
     this.#retryOrFail({ executed: sent ? (this.#isHeld ? "held" : "yes") : "no" });
   }
@@ -280,10 +278,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   /** There was no response, or the host does not serve the pool. Triggers a probe of the host and decides about the request. */
   #retryOrFail({ executed }: { readonly executed: "yes" | "no" | "held" }): void {
     const route = this.#route;
-    if (route !== null) {
-      if (executed === "no") this.#relay.gate.backOff(route);
-      this.#relay.context.onHostError(route.host);
-    }
+    if (route !== null && executed === "no") this.#relay.gate.backOff(route);
+    if (route !== null) this.#relay.context.onHostError(route.host);
     this.#retry({ executed, way: executed === "no" ? "enter" : "after-failure" });
   }
 
@@ -303,7 +299,24 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     if (doubt !== null && attempt !== null) LateAnswer.await(attempt, context.clock, () => this.#retries.clear(doubt));
     if (code !== null) return this.#fail(code);
     context.metrics.replayed(config.id);
-    this.#park(way);
+    // The routes may have changed during the attempt.
+    const relay = this.#ownRelay();
+    if (relay === this.#relay) this.#park(way);
+    else this.#moveTo(relay);
+  }
+
+  /** Only the pool that may have executed the request can tell whether it has. */
+  #ownRelay(): PoolRelay | null {
+    const relay = this.#relay;
+    return this.#retries.nextAttempt > 1 ? relay : relay.context.relayNow(this.#client.head, this.#addressed, relay);
+  }
+
+  #moveTo(relay: PoolRelay | null): void {
+    if (relay === null) return this.#fail("HS_NO_ROUTE");
+    this.#relay.remove(this.#place, this);
+    [this.#relay, this.#place] = [relay, relay.add(this)];
+    this.#retries = new RetryBudget(this.#client.head.method, relay.config.replay);
+    if (this.#parkTimer.hasStarted) this.start();
   }
 
   #park(way: "enter" | "after-failure"): void {
@@ -319,27 +332,15 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   /** A response from a host that was replaced may still end, but must not hang for ever. */
   #leaveStream(head: ResponseHead): void {
     if (head.isEventStream) return this.#endEvents(head);
-    const { clock, finishMs } = this.#relay.context;
-    this.#finish(clock.monotonicMs() + finishMs);
+    const progress = { bytes: () => this.#receivedBytes, isPaused: () => this.#attempt?.isPaused === true };
+    this.#linger();
+    this.#linger = letFinish(progress, this.#relay.context, () => this.#breakOff());
   }
 
   /** Ends a stream of events in order, so that the client reconnects. The client drops an event that is incomplete. */
   #endEvents({ status }: ResponseHead): void {
     this.#end(status);
     this.#client.end("");
-  }
-
-  /** Lets the response end as long as it makes progress. While its client is slow, the host cannot. */
-  #finish(untilMs: number): void {
-    const { clock, lingerMs } = this.#relay.context;
-    const seenBytes = this.#receivedBytes;
-    const restMs = untilMs - clock.monotonicMs();
-    this.#linger();
-    this.#linger = deadline(clock, Math.max(0, Math.min(lingerMs, restMs)), () => {
-      const standsStill = this.#receivedBytes === seenBytes && this.#attempt?.isPaused !== true;
-      if (standsStill || clock.monotonicMs() >= untilMs) this.#breakOff();
-      else this.#finish(untilMs);
-    });
   }
 
   #breakOff(): void {
@@ -382,12 +383,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     if (context.accessLog === null) return;
     const target = { pool: config.id, epoch: this.#route?.epoch ?? null, host: this.#route?.host ?? this.#lastHost };
     const durationMs = Math.round(context.clock.monotonicMs() - this.#beganMs);
-    const cost = {
-      durationMs,
-      bytes: this.#receivedBytes,
-      parkedMs: Math.round(this.#parkTimer.sumMs),
-      attempts: this.#attempts,
-    };
+    const parkedMs = Math.round(this.#parkTimer.sumMs);
+    const cost = { durationMs, bytes: this.#receivedBytes, parkedMs, attempts: this.#attempts };
     context.accessLog({ ...accessOf(this.#client, this.#requestId), ...target, ...cost, status });
   }
 

@@ -3,15 +3,14 @@
  * grow and shrink with each request. V8 then copies it again and again, and each old copy keeps the requests alive that were in it.
  */
 import type { OpenRoute } from "./park-requests.ts";
-import type { PoolRelay } from "./pool-relay.ts";
 
 /** A request that can be withdrawn from a host. */
 export interface InFlightRequest {
   readonly route: OpenRoute | null;
   /** Called when its host is down or was replaced. */
   onAbandoned(): void;
-  /** Lets it wait for another pool; `null`: it has none. Only for a request that no host has got. */
-  moveTo(relay: PoolRelay | null): void;
+  /** Lets it wait for the pool that it has by the routes of now, unless a host may have got it. */
+  chooseAgain(): void;
 }
 
 export class InFlightRequests {

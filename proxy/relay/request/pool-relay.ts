@@ -6,7 +6,7 @@ import type { OpenSpoolFile } from "../upstream/spool-file.ts";
 import type { PoolConfig } from "../../../shared/config/settings/config.ts";
 import type { Clock } from "../../../shared/clock.ts";
 import type { ErrorCode, ErrorDetails } from "../../../shared/errors.ts";
-import type { NodeId } from "../../../shared/ids.ts";
+import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { ExportedPool } from "../../../shared/formats/revisions/pool-decisions.ts";
 import type { PoolRoute } from "../../core/proxy-event.ts";
 import type { AccessEntry } from "./access-entry.ts";
@@ -19,12 +19,17 @@ import type { UpgradeUpstream } from "../upstream/upgrade-upstream.ts";
 import type { UpstreamPool } from "../upstream/upstream-pool.ts";
 import type { Address } from "../../../shared/net/address.ts";
 
+/** Returns the pool to whose own address a client has connected; `null`: the routes decide. */
+export type Addressed = () => PoolId | null;
+
 export interface RelayContext {
   readonly clock: Clock;
   readonly upstreams: UpstreamPool;
   readonly upgrades: UpgradeUpstream;
   readonly metrics: RelayMetrics;
   readonly pseudonym: string;
+  /** Returns where a request that waits at `present` belongs by the configuration of now; `null`: no route matches. */
+  readonly relayNow: (head: RequestHead, addressed: Addressed | undefined, present: PoolRelay) => PoolRelay | null;
   /** Returns the address of a host's application. */
   readonly addressOf: (host: NodeId) => Address;
   /** Returns the latest known log time of a pool, in milliseconds. */
@@ -124,8 +129,9 @@ export class PoolRelay {
     return this.#inFlight.count;
   }
 
-  get requests(): Iterable<InFlightRequest> {
-    return this.#inFlight.inOrder();
+  /** The routes have changed, so a request that waits here may belong to another pool. */
+  chooseAgain(): void {
+    for (const request of this.#inFlight.inOrder()) request.chooseAgain();
   }
 
   /** Returns the place for `remove`. */

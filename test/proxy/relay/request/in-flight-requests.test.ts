@@ -46,7 +46,7 @@ function scene(): Scene {
       withdrawn.push(name);
       then();
     };
-    const request: InFlightRequest = { route: null, moveTo: () => undefined, onAbandoned };
+    const request: InFlightRequest = { route: null, chooseAgain: () => undefined, onAbandoned };
     return [request, requests.add(request)];
   };
   return { requests, withdrawn, add };
