@@ -13,7 +13,7 @@ import type { AuthorizerMode } from "./sqlite/authorizer.ts";
 import { toSafeIntegers } from "./sqlite/to-safe-integers.ts";
 import { isDamage, isLocalFailure, isNumberOverflow, leavesIndexApart } from "./sqlite/sqlite-errors.ts";
 import { bareSql } from "./sqlite/sql-tokens.ts";
-import { checkedParameters, sizeOfParameters } from "./sqlite/checked-parameters.ts";
+import { checkedParameters, explainExtraValues, sizeOfParameters } from "./sqlite/checked-parameters.ts";
 import type { Db, Statement, Ran, Parameter, Row } from "./sqlite/db.ts";
 
 export type DbAccess = "read" | "write";
@@ -170,11 +170,12 @@ export class ScopedDb {
       return action();
     } catch (error) {
       if (leavesIndexApart(error, sql)) this.spoiled = error;
-      throw this.#explain(error);
+      throw this.#explain(error, sql);
     }
   }
 
-  #explain(error: unknown): unknown {
+  #explain(error: unknown, sql: string): unknown {
+    explainExtraValues(error, sql);
     if (isLocalFailure(error) || isDamage(error)) this.failure = error;
     const reason = this.#connection.authorizer.refusal;
     return reason === null ? error : new HotspareError("HS_WRITE_DENIED", { reason }, { cause: error });

@@ -43,6 +43,24 @@ export function strayObject(sql: string, parameters: readonly Parameter[]): stri
   return at === -1 ? null : misplaced(parameters[at], at + 1);
 }
 
+const SQLITE_RANGE = 25;
+
+/** Adds to "column index out of range", with which SQLite means a value without a place, and no column. */
+export function explainExtraValues(error: unknown, sql: string): void {
+  if (!(error instanceof Error) || !("errcode" in error) || error.errcode !== SQLITE_RANGE) return;
+  const { values, names } = placesIn(sql);
+  const [name] = names;
+  const advice =
+    name === undefined
+      ? "A ? between quotes is no place"
+      : /^\$\d+$/.test(name)
+        ? `Write ${name.replace("$", "?")} for ${name}`
+        : `Pass the value of ${name} in an object, as { ${name.slice(1)} }`;
+  const { message } = error;
+  error.message = `${message}: the statement got more values than it has places with ?, which are ${values}. ${advice}`;
+  error.stack = error.stack?.replace(message, () => error.message) ?? "";
+}
+
 /** Returns the approximate size of the values, in bytes. */
 export function sizeOfParameters(parameters: readonly Parameter[]): number {
   let bytes = 0;

@@ -135,6 +135,15 @@ describe("a statement", () => {
     expect(read((db) => db.prepare("select count(*) as n from t").get())).toEqual({ n: 3 });
   });
 
+  it.each([
+    ["select $1", "which are 0. Write ?1 for $1"],
+    ["select :id", "Pass the value of :id in an object, as { id }"],
+    ["select '%?%'", "A ? between quotes is no place"],
+  ])("says what to change if %s has no place for its value", (sql, advice) => {
+    const error = errorOf(replicas.write((db) => void db.prepare(sql).get(7)));
+    expect(error).toMatchObject({ code: "ERR_SQLITE_ERROR", message: expect.stringContaining(advice) as string });
+  });
+
   it("names a value that SQLite does not accept, and what to pass instead", () => {
     const use = (...values: readonly unknown[]): Error =>
       errorOf(
