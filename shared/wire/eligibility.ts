@@ -10,6 +10,9 @@ import type { HostReport, PoolReport } from "./reports.ts";
 /** An entry of the application's schema that the rows of the pool break, as the reason of a host that cannot take over. */
 export const ENTRY_FAILED = /Cannot apply the schema entry/;
 
+/** A host that has not opened the pool yet, as the same reason. */
+export const STARTING = /^it is starting/;
+
 /** Why a host refuses an order that comes too late. */
 export const FENCE_OUTDATED = "the fence to depose is not the newest";
 

@@ -3,7 +3,7 @@
  * obstacles to the next step. Pure. Standbys come first, so that the successor of a primary that stops is already
  * upgraded; only proxies that would not wait for a schema entry come before them. Raising the record version comes last.
  */
-import { ENTRY_FAILED } from "../../../shared/wire/eligibility.ts";
+import { ENTRY_FAILED, STARTING } from "../../../shared/wire/eligibility.ts";
 import { rangeOf, type FormatRange } from "../../../shared/formats/journal/record-versions.ts";
 import { commonVersion, rangeText, type ProtocolRange } from "../../../shared/wire/transport/protocol-range.ts";
 import { adviceForMissingNode } from "../../../host/operations/format-upgrade.ts";
@@ -53,6 +53,8 @@ export interface UpgradePlan {
   readonly pools: readonly PoolFormat[];
   readonly steps: readonly UpgradeStep[];
   readonly inTheWay: readonly string[];
+  /** Hosts that have not opened all their pools yet. */
+  readonly starting: readonly string[];
 }
 
 /** What else runs on the machines of the hosts. */
@@ -75,8 +77,22 @@ export function planUpgrade(
   const updates = byMachine([...updateSteps(nodes, own), ...restarts], machines, hosts);
   const helpers = nodes.filter((node) => node.hasOldHelper).map(({ id }) => ({ type: "helper", node: id }) as const);
   const steps = [...updates, ...helpers, ...pools.flatMap((pool) => finishStep(pool, own))];
-  return { pools, steps, inTheWay: obstacles(nodes, pools, { own, heirs, next: steps[0] ?? null }) };
+  const [next = null] = steps;
+  const starting = hosts.filter((id) =>
+    heirs.some(({ unfit }) => unfit.some(({ host, reason }) => host === id && STARTING.test(reason))),
+  );
+  const inTheWay = [
+    ...obstacles(nodes, pools, { own, heirs, next }),
+    ...starting.flatMap((id) => awaitedBefore(next, id)),
+  ];
+  return { pools, steps, inTheWay, starting };
 }
+
+/** If another host stopped now, two would be missing. */
+const awaitedBefore = (next: UpgradeStep | null, host: string): readonly string[] =>
+  next?.type === "update" && next.kind === "host" && next.node !== host
+    ? [`${host} is still starting: wait until it is a standby`]
+    : [];
 
 type NodeStep = Extract<UpgradeStep, { readonly type: "update" | "member" }>;
 

@@ -24,15 +24,15 @@ export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours
     nodeTable(shown),
     poolTable(shown),
     formatTable(),
-    ...(plan.steps.length === 0 && obstacles.length > 0 ? [] : [stepLines(plan.steps)]),
+    ...(plan.steps.length === 0 && obstacles.length > 0 ? [] : [stepLines(plan.steps, shown.nodes)]),
     ...(obstacles.length === 0 ? [] : [["obstacles:", ...obstacles].join("\n")]),
   ].join("\n\n");
 }
 
-function nodeTable({ nodes, own, members }: UpgradeShown): string {
+function nodeTable({ nodes, own, members, plan }: UpgradeShown): string {
   const rows = nodes.map((node) => [
     node.id,
-    roleText(node),
+    roleText(node, plan),
     node.release,
     node.node,
     node.protocol && rangeOf(node.protocol),
@@ -57,8 +57,9 @@ function nodeTable({ nodes, own, members }: UpgradeShown): string {
 /** More names would hide the other columns. */
 const MAX_NAMES = 3;
 
-function roleText({ kind, pools }: NodeVersions): string {
+function roleText({ id, kind, pools }: NodeVersions, { starting }: UpgradePlan): string {
   if (kind === "proxy") return "proxy";
+  if (starting.includes(id)) return "starting";
   if (pools.length <= MAX_NAMES) return pools.map(({ pool, role }) => `${role} of ${pool}`).join(", ");
   return [...Map.groupBy(pools, ({ role }) => role)].map(([role, all]) => `${role} of ${all.length}`).join(", ");
 }
@@ -84,9 +85,9 @@ const formatTable = (): string =>
     FORMATS.map(({ name, reads, raised }) => [name, rangeOf(reads), raised]),
   );
 
-function stepLines(steps: readonly UpgradeStep[]): string {
+function stepLines(steps: readonly UpgradeStep[], nodes: readonly NodeVersions[]): string {
   if (steps.length === 0) return "there is nothing left to do";
-  const lines = steps.map((step, index) => `${index + 1}. ${stepText(step)}`);
+  const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, nodes)}`);
   const hasHosts = steps.some((step) => step.type === "update" && step.kind === "host");
   return [
     "one after the other, each when the previous one is healthy again:",
@@ -98,9 +99,12 @@ function stepLines(steps: readonly UpgradeStep[]): string {
 /** A host loads the files of its threads only when it needs them. */
 const SHARED_FILES = "stop a host before you replace its files, also if you replace them for a proxy";
 
-function stepText(step: UpgradeStep): string {
+function stepText(step: UpgradeStep, nodes: readonly NodeVersions[]): string {
   switch (step.type) {
     case "update": {
+      // Version 0.1.0 cannot hand its clients to a new process.
+      if (step.kind === "proxy" && nodes.some(({ id, program }) => id === step.node && program !== "0.1.0"))
+        return `${step.node}: replace its program, then run systemctl reload hotspare-proxy@${step.node}, or send it SIGUSR2. In a container, restart it`;
       const handsOver = step.serves.length === 0 ? "" : ` (hands over ${step.serves.join(", ")} as it stops)`;
       return `${step.node}: stop it with SIGTERM${handsOver}, then start the new program: hotspare ${step.kind} --id ${step.node}`;
     }

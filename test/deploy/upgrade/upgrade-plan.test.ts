@@ -6,6 +6,7 @@ import {
   type PoolHeirs,
   type UpgradePlan,
 } from "../../../deploy/cli/upgrade/upgrade-plan.ts";
+import { upgradeText } from "../../../deploy/cli/upgrade/upgrade-text.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { ineligibilityOf } from "../../../shared/wire/eligibility.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
@@ -68,6 +69,16 @@ const steps = (found: UpgradePlan): readonly string[] =>
   found.steps.map((step) => (step.type !== "finish" ? step.node : `finish ${step.pool} ${step.from}-${step.to}`));
 
 describe("the plan of an upgrade", () => {
+  test("waits for a host that starts before it stops the next one", () => {
+    const others = [primary("host-a", OLD), host("host-b", {}, OLD)];
+    const found = plan(...others, host("host-c", { role: "offline", unfit: null }));
+    expect(found).toMatchObject({
+      starting: ["host-c"],
+      inTheWay: [expect.stringContaining("host-c is still starting")],
+    });
+    expect(plan(...others, host("host-c", {})).inTheWay).toEqual([]);
+  });
+
   test("does not advise to remove a proxy that only this machine cannot ask", () => {
     const hidden = silent("proxy-2", { kind: "proxy", problem: "unknown: it asks for a token" });
     expect(plan(primary("host-a"), host("host-b", {}), hidden).inTheWay).toEqual([
@@ -229,4 +240,12 @@ describe("the plan of an upgrade goes machine by machine", () => {
     const members = [member("host-a", OWN.program), member("host-b", "0.1.9")];
     expect(order([primary("host-a"), host("host-b", {})], members)).toEqual(["member host-b"]);
   });
+});
+
+test.each([
+  ["0.1.0", "proxy-1: stop it with SIGTERM"],
+  ["0.1.1", "proxy-1: replace its program, then run systemctl reload"],
+])("the step for a proxy of %s says how it gets the new program", (program, advice) => {
+  const nodes = [primary("host-a"), host("host-b", {}), proxy("proxy-1", { program })];
+  expect(upgradeText({ own: OWN, nodes, members: [], plan: plan(...nodes) }, { colours: false })).toContain(advice);
 });
