@@ -50,6 +50,19 @@ export class EventDedup {
   }
 }
 
+/** A proxy has no sentence for a pool that it finds served without an incident. After "is not served" people look for one. */
+export class ToldOutages {
+  readonly #pools = new Set<unknown>();
+
+  withEnd(event: ClusterEvent): ClusterEvent {
+    const { type, text, details } = event;
+    const { pool, host, state } = details;
+    if (type === "pool" && state === "waiting") this.#pools.add(pool);
+    if (type !== "served" || !this.#pools.delete(pool) || text !== null) return event;
+    return { ...event, text: `${String(host)} serves ${String(pool)}` };
+  }
+}
+
 export const isSince =
   (sinceMs: number) =>
   ({ atMs }: ClusterEvent): boolean =>

@@ -10,12 +10,14 @@ import {
   eventLine,
   isSince,
   EventDedup,
+  ToldOutages,
   unavailableLine,
   type ClusterEvent,
   type ReadEvents,
 } from "./cluster-event.ts";
 import { askOperators, collectEvents, type CollectedEvents } from "./collect-events.ts";
 import { followProxyEvents, type ProxyEvents } from "./proxy-events.ts";
+import { currentConfigIfKnown } from "../cluster/current-config.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
@@ -49,7 +51,8 @@ export function eventsCommand(command: Command, context: CommandContext): void {
   configuredCommand(command, context, run, ...example);
 }
 
-async function run(config: Config, options: EventsOptions, context: CommandContext): Promise<void> {
+async function run(file: Config, options: EventsOptions, context: CommandContext): Promise<void> {
+  const config = await currentConfigIfKnown(file, context);
   // Reports a wrong host name as such, not as an unreachable vault.
   if (options.host !== undefined) findHost(config, options.host);
   const { sockets } = await openCommandNetworks(config, ["admin"], context);
@@ -67,6 +70,7 @@ class EventPrinter {
   readonly #options: EventsOptions;
   readonly #context: CommandContext;
   readonly #once = new EventDedup();
+  readonly #outages = new ToldOutages();
 
   constructor(options: EventsOptions, context: CommandContext) {
     this.#options = options;
@@ -75,11 +79,13 @@ class EventPrinter {
 
   printAll({ events, silent }: ReadEvents, wanted: (event: ClusterEvent) => boolean, limit: number): void {
     const { json } = this.#options;
-    for (const event of events.filter((one) => wanted(one) && this.#isShown(one)).slice(-limit)) this.#print(event);
+    const told = json ? events : events.map((event) => this.#outages.withEnd(event));
+    for (const event of told.filter((one) => wanted(one) && this.#isShown(one)).slice(-limit)) this.#print(event);
     for (const one of silent) this.#context.print(json ? JSON.stringify({ silent: one }) : unavailableLine(one));
   }
 
-  print(event: ClusterEvent): void {
+  print(heard: ClusterEvent): void {
+    const event = this.#options.json ? heard : this.#outages.withEnd(heard);
     if (this.#isShown(event)) this.#print(event);
   }
 
