@@ -39,6 +39,8 @@ test("a file that lacks only an added pool counts as the same configuration, and
     expect((await hotspare([command, "--config", stranger], { clock: systemClock })).out).not.toContain(
       "another configuration",
     );
+  for (const words of [["history"], ["sql", "select 1"]])
+    expect((await run(...words)).err).toContain("this is pool main. The vault also has later");
   for (const words of [["jobs"], ["undo", "--at", "1 second ago", "--dry-run"]])
     expect((await run(...words)).err).toContain("name a pool with --pool; it has main, later");
 });

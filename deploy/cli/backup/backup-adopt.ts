@@ -71,7 +71,9 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     // A pool keeps the path of its `data`, so writes to the copy would reach the original.
     refuseClaimedData(adopted, "adopt the backup on another machine");
     for (const { pool } of spans.filter((span) => adopted.pools.every(({ id }) => id !== span.pool)))
-      print(`pool ${pool} is copied, but the saved configuration lacks it. To serve it, run hotspare pool add ${pool}`);
+      print(
+        `pool ${pool} is copied, but the saved configuration lacks it. To serve it, run hotspare pool add ${pool} with its --app and --route`,
+      );
     for (const { id, run: server } of adopted.pools)
       if (server !== null)
         print(`pool ${id} runs: ${server}\nIts files have to be there. HOTSPARE_FOLDER is ${dirname(file)}`);

@@ -43,7 +43,7 @@ export function historyCommand(command: Command, context: CommandContext): void 
 async function run(config: Config, options: HistoryOptions, context: CommandContext): Promise<void> {
   const spinner = new Spinner(context, "reading the journal");
   const read = async ({ vault }: OpenVault): Promise<History> => {
-    const pool = await choosePoolIn(vault, config, options.pool);
+    const pool = await choosePoolIn(vault, config, options.pool, context.warn);
     const progress = (done: number, total: number): void => spinner.progress(`journal of pool ${pool}`, done, total);
     const { fences, broken } = await fenceHistory({ vault, pool, progress });
     return { pool, shown: await takeoverHistory({ vault, pool, fences, epoch: options.epoch }), broken };

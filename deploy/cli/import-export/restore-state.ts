@@ -70,11 +70,11 @@ async function withHistory<T>(
 ): Promise<T> {
   if (from === undefined)
     return await withVault(config, { ...options, clock }, async ({ vault }) =>
-      use(vault, await choosePoolIn(vault, config, options.pool)),
+      use(vault, await choosePoolIn(vault, config, options.pool, warn)),
     );
   const place = backupPlaceOf(config, from);
   return await withBackup(place, { clock, random }, async (backup) => {
-    const pool = await choosePoolIn(backup, config, options.pool);
+    const pool = await choosePoolIn(backup, config, options.pool, warn);
     return await useNewestLine({ backup, place, pool }, async (line, isNewest) => {
       const used = await use(line, pool);
       if (!isNewest) warn("the backup has a gap after this state, or another history: see hotspare backup list");

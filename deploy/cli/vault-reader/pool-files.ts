@@ -42,12 +42,20 @@ export async function choosePools(vault: Vault, config: Config, name: string | u
 
 /**
  * Returns the pool that `--pool` names. Also knows pools that operators added or forgot, which this copy of the file
- * may not show.
+ * may not show. Without a name it takes the only pool of the file, and says so if the vault has others.
  * @throws {HotspareError} HS_USAGE if the pool does not exist, or if there are several and none is named.
  */
-export async function choosePoolIn(vault: Vault, config: Config, name: string | undefined): Promise<PoolId> {
-  const [named] = name === undefined ? [] : await choosePools(vault, config, name);
-  return named ?? choosePool(config, name);
+export async function choosePoolIn(
+  vault: Vault,
+  config: Config,
+  name: string | undefined,
+  warn: (text: string) => void,
+): Promise<PoolId> {
+  const found = await choosePools(vault, config, name);
+  const pool = (name === undefined ? undefined : found[0]) ?? choosePool(config, name);
+  const others = found.filter((id) => id !== pool);
+  if (others.length > 0) warn(`this is pool ${pool}. The vault also has ${others.join(", ")}: choose with --pool`);
+  return pool;
 }
 
 const numbers = (names: readonly string[]): readonly number[] => names.flatMap((name) => parseNumber(name) ?? []);
