@@ -74,7 +74,7 @@ export function unsavedData(data: string, names: readonly string[], kept: string
 }
 
 export const undoneData = (data: string): string =>
-  `a database in ${data} has changed during a start of the program that ended without an answer, and the next start undoes that. To change it by hand, stop the cluster first. If your change is still there then, run \`find ${data} -type f -exec touch {} +\` to keep it`;
+  `a database in ${data} has changed during a start of the program that ended without an answer, and the next start undoes that. A migration of the program then begins anew. If the change was yours, stop the cluster first. If it is still there then, run \`find ${data} -type f -exec touch {} +\` to keep it`;
 
 /** @param kept where the file is now, with those that came with it. */
 export const unreadableData = (data: string, name: string, kept: string): string =>
