@@ -233,7 +233,7 @@ export class AppPool implements Pool {
   #call(event: PoolEvent, listener: () => unknown): void {
     const failed = (err: unknown): void => this.#log.error({ err, event, place: nearestPlace(err) }, LISTENER_FAILED);
     try {
-      const result = listener();
+      const result = PoolCalls.apart(listener);
       // Otherwise each host that takes over would end with the same error.
       if (result instanceof Promise) result.catch(failed);
     } catch (error) {

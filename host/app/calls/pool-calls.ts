@@ -70,6 +70,11 @@ export class PoolCalls {
     return storage.getStore() ?? null;
   }
 
+  /** Code that `run` starts belongs to no request or job, even if one has caused it. */
+  static apart<Result>(run: () => Result): Result {
+    return storage.exit(run);
+  }
+
   /** Method and path; `null`: the calls are not those of a request. */
   get request(): string | null {
     return this.#options.request?.() ?? null;

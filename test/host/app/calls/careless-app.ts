@@ -36,6 +36,14 @@ export default (async (app, { pool }) => {
 
   app.get("/", (request) => pool.read(request, (db) => db.prepare("select name from t order by id").all()));
   app.post("/first", async (request) => (await pool.write(request, bad)).value);
+  app.post("/heard", async (request) => {
+    const stop = pool.on("change", () => {
+      stop();
+      void pool.write(null, (db) => db.exec("insert into t (name) values ('heard')"));
+    });
+    await pool.write(request, (db) => db.exec("insert into t (name) values ('told')"));
+    return {};
+  });
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));
     return "ok";

@@ -71,6 +71,12 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
+it("the calls of a listener do not belong to the request whose commit it hears of", async () => {
+  expect(await post("/heard")).toBe("200");
+  await until(async () => (await names()).includes("heard"));
+  expect(logged.filter(({ msg }) => msg.includes("did not await"))).toEqual([]);
+});
+
 it.each([
   ["whose request and name are swapped", "/swapped", "500", "the request comes first"],
   ["with two functions", "/two-functions", "500", "it takes one function"],
