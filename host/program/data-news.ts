@@ -6,6 +6,9 @@ import { join } from "node:path";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import { isDatabase } from "./data/folder-files.ts";
 
+const OWN_COPY =
+  ". If the program itself writes a copy there, put the word backup into its name. If it restores one, let it use the backup API of SQLite";
+
 /**
  * @param file a database that the program had open.
  * @param moved where the file is that somebody has moved over it; `null`: nobody has.
@@ -15,7 +18,7 @@ export function keptData(file: string, moved: string | null): string {
     moved === null
       ? `somebody has written to ${file} while the program used it`
       : `somebody has moved another file over ${file} while a request used it. The program has written to that file, which is in ${moved} now`;
-  return `${what}. The pool has put its own data back, with every acknowledged write. To restore a backup, run \`sqlite3 ${file} ".restore BACKUP"\``;
+  return `${what}. The pool has put its own data back, with every acknowledged write. To restore a backup, run \`sqlite3 ${file} ".restore BACKUP"\`${moved === null ? OWN_COPY : ""}`;
 }
 
 /** @param names the former and the present name of each database that somebody has renamed while the program used it. */

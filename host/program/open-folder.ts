@@ -5,7 +5,7 @@ import { sleep, type Clock } from "../../shared/clock.ts";
 import { isHotspareError } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
-import type { Db } from "../store/sqlite/db.ts";
+import type { Db, Row } from "../store/sqlite/db.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
 import { ProgramFolder } from "./data/program-folder.ts";
 import { asideData, foreignData, movedData, rescuedData, restoredData, takenData } from "./data-news.ts";
@@ -18,7 +18,7 @@ import { endProgramsOn } from "./process/program-process.ts";
 import { publishProgram, type PublishOptions } from "./publish-program.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
 import { isDamaged } from "./data/write-ahead-log.ts";
-import { filesOf, versionOf } from "./tables/program-tables.ts";
+import { FILE_BLOCK_BYTES, filesOf, versionOf } from "./tables/program-tables.ts";
 
 interface Following {
   readonly access: PoolAccess;
@@ -80,12 +80,13 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   const newer = version > 0 ? left.changedSince(epoch, !isShared()) : [];
   const changed = await published.different(data, newer);
   if (version > 0 && left.isChanged(epoch)) {
-    const known = await access.read({ type: "local" }, (db) => filesOf(db).map((row) => String(row["path"])));
+    const rows = await access.read({ type: "local" }, filesOf);
+    const known = rows.map((row) => String(row["path"]));
     const edit = editOf(data, { known, newer, changed });
     if (edit?.isEmptied) health.noticed(published.isOwn(data) ? restoredData(data, known) : movedData(data, known));
     else if (edit !== null) {
       const news = takenData(`${data}${edit.numbers}`, access);
-      const folder = await takeEdited(options, known);
+      const folder = await takeEdited(options, rows);
       // Not before: while somebody has a database locked, or the vault is away, the host tries again.
       left.enter();
       if (folder !== null) {
@@ -112,7 +113,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
  * Publishes the folder before the program starts. New code and a change by hand often come together, and a start that fails
  * is undone. Returns `null` as `openEdited` does.
  */
-async function takeEdited(options: OpenFolderOptions, known: readonly string[]): Promise<ProgramFolder | null> {
+async function takeEdited(options: OpenFolderOptions, known: readonly Row[]): Promise<ProgramFolder | null> {
   const { access, files, data, health } = options;
   const folder = openEdited(data, known);
   if (folder === null) return null;
@@ -128,9 +129,11 @@ async function takeEdited(options: OpenFolderOptions, known: readonly string[]):
 }
 
 /** Returns `null` if a database there is damaged. Then the files of people are kept, and the pool has its own data. */
-function openEdited(data: string, known: readonly string[]): ProgramFolder | null {
+function openEdited(data: string, known: readonly Row[]): ProgramFolder | null {
+  const namesOf = (rows: readonly Row[]): readonly string[] => rows.map((row) => String(row["path"]));
+  const plain = known.filter((row) => row["block_bytes"] === FILE_BLOCK_BYTES);
   try {
-    return new ProgramFolder(data, false, known);
+    return new ProgramFolder(data, false, namesOf(known), namesOf(plain));
   } catch (error) {
     if (isDamaged(error)) return null;
     throw error;

@@ -13,6 +13,7 @@ import type { PoolFiles } from "../app/files/pool-files.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { PrimaryTask } from "../replica/primary-task.ts";
 import { AnswerGate } from "./answer-gate.ts";
+import { ClosedDatabases } from "./data/closed-databases.ts";
 import { DeletedFiles } from "./data/deleted-files.ts";
 import { claimFolder, type FolderUse } from "./data/folder-claim.ts";
 import { EarlyProgram, type StartedProgram } from "./early-program.ts";
@@ -182,7 +183,7 @@ export class ProgramRunner implements PrimaryTask {
   }
 
   resume(): void {
-    if (this.#awaited !== null || !this.#options.access.serving) return;
+    if (this.#isStopped || this.#awaited !== null || !this.#options.access.serving) return;
     const stop = new AbortController();
     this.#stop = stop;
     this.#awaited = awaited();
@@ -268,6 +269,7 @@ export class ProgramRunner implements PrimaryTask {
     const over = new AbortController();
     const replaced = new ReplacedBlocks(access, clock, over.signal);
     const deleted = new DeletedFiles(clock);
+    const closed = new ClosedDatabases(folder, (name) => usesDeleted(program.pid, folder.path, name, name));
     // The program may have written since it started, so the gate begins with what the pool has.
     let first = folder.isPublished ? mark : null;
     let largeMs = Number.NEGATIVE_INFINITY;
@@ -282,6 +284,7 @@ export class ProgramRunner implements PrimaryTask {
         const before = { lsn: access.lsn, deleted: folder.deleted };
         try {
           const hasParts = await publishProgram({ access, folder, files, onStored: health.stored }, record);
+          closed.complete();
           deleted.add(folder.deleted - before.deleted, before.lsn);
           if (hasParts) largeMs = clock.monotonicMs();
           void replaced.delete();
@@ -313,6 +316,7 @@ export class ProgramRunner implements PrimaryTask {
       const requests = new Set<Promise<unknown>>();
       void diagnoseProgram({ pool: access.id, program, folder, requests, health, clock }, over.signal);
       await scan();
+      closed.complete();
       // The host may have lost the pool meanwhile, and would count as one that runs the program.
       signal.throwIfAborted();
       const { ended } = program;
@@ -325,7 +329,7 @@ export class ProgramRunner implements PrimaryTask {
       return await Promise.race([
         ended,
         broken.promise,
-        watchFolder(folder, { gate, scan, clock, largeMs: () => largeMs }, over.signal),
+        watchFolder(folder, { gate, scan, closed, clock, largeMs: () => largeMs }, over.signal),
       ]);
     } finally {
       // A program that has replaced a database itself, and ended before its answer, gets the request again.

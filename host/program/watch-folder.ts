@@ -1,9 +1,11 @@
 /** Publishes what a program writes by itself, without a request, and empties its logs while nothing happens. */
 import { sleep, type Clock } from "../../shared/clock.ts";
+import type { ClosedDatabases } from "./data/closed-databases.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import type { RunningProgram } from "./running-program.ts";
 
 export interface WatchOptions extends Pick<RunningProgram, "gate" | "scan"> {
+  readonly closed: Pick<ClosedDatabases, "complete">;
   readonly clock: Clock;
   /** When the vault last got a part of a large file. */
   readonly largeMs: () => number;
@@ -21,7 +23,7 @@ const GROWING_MS = 5000;
 /** Never resolves. Rejects when `signal` is aborted, or the folder cannot be used. */
 export async function watchFolder(
   folder: Pick<ProgramFolder, "emptyLogs">,
-  { gate, scan, clock, largeMs }: WatchOptions,
+  { gate, scan, closed, clock, largeMs }: WatchOptions,
   signal: AbortSignal,
 ): Promise<never> {
   for (let restMs = 0; ;) {
@@ -29,6 +31,7 @@ export async function watchFolder(
     const beganMs = clock.monotonicMs();
     await scan();
     restMs = Math.max(LOOK_MS, (clock.monotonicMs() - beganMs) / SEARCH_PART);
+    closed.complete();
     const isGrowing = gate.hasWriters && clock.monotonicMs() - largeMs() < GROWING_MS;
     if (!gate.isBehind) folder.emptyLogs();
     else if (!isGrowing) await gate.flushed();

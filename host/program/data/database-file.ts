@@ -6,7 +6,7 @@
  * after. So without such a note a file that has changed is not SQLite's work. With one, pages that SQLite had no reason to
  * touch must still be as they were published.
  */
-import { fstatSync, readSync } from "node:fs";
+import { fstatSync, futimesSync, readSync } from "node:fs";
 import { crc32 } from "node:zlib";
 
 /** A commit in the log. */
@@ -41,6 +41,8 @@ const MOVED_AT = 96;
 const INTENDED_AT = 128;
 /** SQLite may move pages just now. */
 const MAX_READS = 10;
+/** Longer than the clock of a local file system stands still. */
+const TICK_MS = 20;
 /** Older ones are forgotten. */
 const MAX_PAGES = 4096;
 /** The newest ones are enough: a backup is older than they are, or has them all. */
@@ -94,6 +96,19 @@ export class DatabaseFile {
   /** Whether somebody has written to it since this object was made. */
   get isOverwritten(): boolean {
     return (this.#isOverwritten ||= this.#look());
+  }
+
+  /**
+   * Call it right after this host has moved pages. Otherwise the move would explain each change until the next look, and after
+   * a start there are no published pages to compare.
+   */
+  noteMove(): void {
+    const before = this.#moves.text;
+    if (this.isOverwritten || this.#moves.text === before) return;
+    // The next write gets another time, even while the clock of the file system stands still.
+    const { atime, mtimeMs } = fstatSync(this.#database);
+    futimesSync(this.#database, atime, new Date(mtimeMs - TICK_MS));
+    this.#changed = this.#readChanged();
   }
 
   /** Up to where SQLite has moved pages of the log, or has begun to. */

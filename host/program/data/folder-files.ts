@@ -1,5 +1,16 @@
 /** Reads the folder of a program: which files it has, their states, and their content in blocks. */
-import { closeSync, fstatSync, lstatSync, openSync, readdirSync, readSync, type Dirent } from "node:fs";
+import {
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readSync,
+  readdirSync,
+  realpathSync,
+  type Dirent,
+} from "node:fs";
 import { join } from "node:path";
 import { FILE_BLOCK_BYTES, type FileChange } from "../tables/program-tables.ts";
 import { linkOf } from "../../../shared/local-files.ts";
@@ -47,6 +58,19 @@ export function stateOf(file: string): FileState | null {
   return { inode, text: found.isDirectory() ? "folder" : `${inode} ${size} ${mtimeNs} ${mode}` };
 }
 
+/** Returns the links among `files`, by the texts of their states, that lead to something outside of the folder. */
+export function outerLinks(
+  folder: string,
+  files: ReadonlyMap<string, string>,
+): readonly (readonly [link: string, target: string])[] {
+  return [...files].flatMap(([name, state]) => {
+    const link = join(folder, name);
+    if ((Number(state.split(" ")[3]) & constants.S_IFMT) !== constants.S_IFLNK || !existsSync(link)) return [];
+    const target = realpathSync(link);
+    return `${target}/`.startsWith(`${realpathSync(folder)}/`) ? [] : [[link, target] as const];
+  });
+}
+
 /** For the text of a state. */
 export const isEmptyFile = (state: string): boolean => state.split(" ")[1] === "0";
 
@@ -88,7 +112,7 @@ function* blocksOf(file: string, size: number): Generator<readonly [number, Buff
 }
 
 /** Returns `null` if there is no such file. */
-function withFile<T>(file: string, read: (descriptor: number) => T): T | null {
+export function withFile<T>(file: string, read: (descriptor: number) => T): T | null {
   let descriptor: number;
   try {
     descriptor = openSync(file, "r");

@@ -4,18 +4,11 @@
  */
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
-import {
-  beginsWith,
-  filesBelow,
-  MAGIC,
-  MODE_BITS,
-  readFile,
-  stateOf,
-  type ChangedFile,
-  type FileState,
-} from "./folder-files.ts";
+import { beginsWith, filesBelow, MAGIC, readFile, stateOf, type ChangedFile, type FileState } from "./folder-files.ts";
+import { changedDatabase, type Database } from "./changed-database.ts";
 import { movedDatabases, refuseLink } from "./moved-databases.ts";
-import { isDamaged, isLocked, isProtected, isSame, WriteAheadLog, type LogPlace } from "./write-ahead-log.ts";
+import { UnopenedLogs } from "./unopened-logs.ts";
+import { isDamaged, isLocked, isProtected, isSame, WriteAheadLog } from "./write-ahead-log.ts";
 import { linkOf } from "../../../shared/local-files.ts";
 
 export interface FolderChanges {
@@ -23,15 +16,6 @@ export interface FolderChanges {
   readonly deleted: readonly string[];
   /** Call it when the changes are published. */
   readonly published: () => void;
-}
-
-export interface Database {
-  readonly log: WriteAheadLog;
-  readonly inode: bigint;
-  /** The commit that the last `mark` includes. */
-  seen: LogPlace;
-  /** `null`: nothing of it is published. */
-  published: LogPlace | null;
 }
 
 /** Fewer files that vanish at once are the work of the program. */
@@ -73,12 +57,22 @@ export class ProgramFolder {
   /** Databases that somebody has renamed while the program used them, with their new names. The pool keeps both. */
   readonly #renamed = new Map<string, string>();
   #hasBegun = false;
+  readonly #mayBePlain: (name: string) => boolean;
+  #isPublishing = false;
+  readonly #unopened: UnopenedLogs;
 
-  /** @param known names of the files that the pool has, if it has other ones than the folder. */
-  constructor(path: string, isPublished: boolean, known: readonly string[] = []) {
+  /**
+   * @param known names of the files that the pool has, if it has other ones than the folder.
+   * @param plain those of them that it does not have as databases.
+   */
+  constructor(path: string, isPublished: boolean, known: readonly string[] = [], plain: readonly string[] = []) {
     this.path = path;
+    this.#unopened = new UnopenedLogs(path);
     this.#known = new Set(known);
     this.isPublished = isPublished;
+    // An upload may only look like a database. The pool has taken it before, so it must not keep the program from starting.
+    const names = new Set(plain);
+    this.#mayBePlain = (name) => this.#hasBegun || isPublished || names.has(name);
     try {
       const locked = this.scan();
       if (locked !== null) throw new Error(`another process has locked ${join(path, locked)}. End it`);
@@ -155,13 +149,16 @@ export class ProgramFolder {
       }
       if (known !== undefined && this.#isMixed(name, known)) continue;
       if (known !== undefined) this.#forget(name, known);
-      const isOther =
-        name.endsWith("/") || linkOf(file) !== null || this.#files.get(name) === state.text || !beginsWith(file, MAGIC);
-      const opened = isOther ? "other" : this.#open(name, state, known === undefined && this.#hasBegun);
+      const seen = this.#files.get(name) === state.text ? this.#unopened.look(name, names) : "changed";
+      const isOther = name.endsWith("/") || linkOf(file) !== null || seen === "same" || !beginsWith(file, MAGIC);
+      const isNew = known === undefined && this.#mayBePlain(name);
+      const opened = isOther ? "other" : seen === "closing" ? "locked" : this.#open(name, state, isNew);
       if (opened === "other") files.set(name, state.text);
       // Each scan tries again, because its owner may change without any other sign.
       else if (opened === "protected") files.set(name, `${state.text} protected`);
       else if (opened === "locked") locked = name;
+      // Until it can be read the pool keeps what it has.
+      if (opened === "locked" && this.#published.has(name)) files.set(name, this.#published.get(name) ?? "");
     }
     const gone = [...this.#databases].filter(([name]) => !names.has(name));
     lost ??= gone.find(([name, database]) => this.#isStillUsed(name, database))?.[0] ?? null;
@@ -317,23 +314,8 @@ export class ProgramFolder {
     this.#checkDatabases();
     for (const log of this.#gone.splice(0)) log.close();
     const places = [...this.#databases].map(([path, database]) => ({ path, database, place: database.seen }));
-    const databases = places.flatMap(({ path, database: { log, published }, place }): ChangedFile[] => {
-      // SQLite empties a log only when everything in it is published, because this host holds it.
-      if (published !== null && (isSame(published, place) || place.frame === 0)) return [];
-      const { pageBytes, pageCount, pages } =
-        published === null ? log.everything(place) : log.changes(published, place);
-      const mode = statSync(join(this.path, path), { throwIfNoEntry: false })?.mode ?? 0o600;
-      return [
-        {
-          path,
-          blockBytes: pageBytes,
-          bytes: pageBytes * pageCount,
-          mode: mode & MODE_BITS,
-          link: null,
-          blocks: log.file.published(pages, place),
-        },
-      ];
-    });
+    const databases = places.flatMap(({ path, database }) => changedDatabase(this.path, path, database) ?? []);
+    this.#isPublishing = true;
     const files = this.#files;
     const present = new Set([...this.#databases.keys(), ...files.keys(), ...this.#renamed.keys()]);
     const changed = [...files].filter(([path, state]) => this.#published.get(path) !== state);
@@ -348,6 +330,7 @@ export class ProgramFolder {
           database.log.published(place);
         }
         [this.#published, this.#known, this.isPublished] = [files, present, true];
+        this.#isPublishing = false;
       },
     };
   }
@@ -361,6 +344,16 @@ export class ProgramFolder {
   emptyLogs(): void {
     for (const { log, published } of this.#databases.values())
       if (published !== null && published.frame > 0 && isSame(log.place, published)) log.empty(published);
+  }
+
+  /** Closes a database that the pool has as it is. It counts as any other file until it changes. Otherwise does nothing. */
+  release(name: string): void {
+    const { log, published = null } = this.#databases.get(name) ?? {};
+    const state = this.#isPublishing || published === null ? null : (log?.release(published) ?? null);
+    if (state === null) return;
+    this.#databases.delete(name);
+    this.#files = new Map(this.#files).set(name, state);
+    this.#published = new Map(this.#published).set(name, state);
   }
 
   /** Call it when no record is under way. */
@@ -379,6 +372,8 @@ export class ProgramFolder {
       if (isLocked(error)) return "locked";
       if (isNew && isDamaged(error)) return "other";
       if (isNew && isProtected(error)) return "protected";
+      if (error instanceof Error && isDamaged(error))
+        error.message = `${join(this.path, name)}: ${error.message}. Repair it, or move it out of the folder`;
       throw error;
     }
   }

@@ -8,6 +8,7 @@
 import { closeSync, fstatSync, openSync, readSync, renameSync, statSync, unlinkSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { DatabaseFile } from "./database-file.ts";
+import { stateOf, withFile } from "./folder-files.ts";
 
 /** A commit in the log. Two places are only equal or not: a log that begins anew may get any number. */
 export interface LogPlace {
@@ -150,8 +151,41 @@ export class WriteAheadLog {
    */
   empty(published: LogPlace): void {
     if (this.file.isOverwritten) return;
-    if (this.#next === null) this.#connections[1].exec("pragma wal_checkpoint(passive)");
+    if (this.#next === null) this.#movePages();
     this.published(published);
+  }
+
+  /** Whether its file lacks something, and all of that is published. */
+  canComplete(published: LogPlace): boolean {
+    return this.file.moved.frame < published.frame && isSame(this.place, published);
+  }
+
+  /** The names of its tables, as of a published commit. */
+  get tables(): readonly string[] {
+    const sql = "select name from sqlite_schema where type = 'table' and name not like 'sqlite%'";
+    return this.#connections[0]
+      .prepare(sql)
+      .all()
+      .map((row) => String(row["name"]));
+  }
+
+  /**
+   * Closes it if its file can have exactly the published commit. Returns the state of that file; `null`: it stays open. A later
+   * commit either changes that state, or leaves a log beside the file.
+   */
+  release(published: LogPlace): string | null {
+    if (this.#next !== null || !this.isBeside || !isSame(this.place, published) || this.file.isOverwritten) return null;
+    const state = this.#movePages() === published.frame ? stateOf(this.#path) : null;
+    if (state?.inode !== fstatSync(this.#database, { bigint: true }).ino || this.file.isOverwritten) return null;
+    this.close();
+    return state.text;
+  }
+
+  /** Returns up to which frame the file has the log. */
+  #movePages(): number {
+    const moved = this.#connections[1].prepare("pragma wal_checkpoint(passive)").get();
+    this.file.noteMove();
+    return Number(moved?.["checkpointed"]);
   }
 
   /** Whether SQLite would use this log for whatever has the name of the database by now. */
@@ -276,6 +310,15 @@ export class WriteAheadLog {
 /** Returns where the frame after so many others begins. */
 const placeOf = (frames: number, pageBytes: number): number =>
   LOG_HEADER_BYTES + frames * (FRAME_HEADER_BYTES + pageBytes);
+
+/** For a database that this host does not have open: closing its index would release the locks. */
+export function hasCommits(path: string): boolean {
+  const header = Buffer.alloc(INDEX_HEADER_BYTES);
+  const bytes = withFile(`${path}-shm`, (index) => readSync(index, header, 0, header.length, 0));
+  if (bytes === header.length) return header.readUInt32LE(16) > 0;
+  // With `locking_mode=exclusive` a log has no index.
+  return (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
+}
 
 /** Whether the program has locked the database, so that this host has to try again. */
 export const isLocked = (error: unknown): boolean =>

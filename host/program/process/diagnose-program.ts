@@ -1,6 +1,7 @@
 /** Looks for what keeps a program from working as a service of the cluster while it runs. People learn it from `hotspare status`. */
 import { request } from "node:http";
 import { sleep, type Clock } from "../../../shared/clock.ts";
+import { outerLinks } from "../data/folder-files.ts";
 import type { ProgramHealth } from "./program-health.ts";
 import { endWriterText, otherWriters, type OtherWriter } from "./other-writers.ts";
 import { openTransactionOf, problemOfDatabase, processesBelow } from "./program-problem.ts";
@@ -10,10 +11,14 @@ import { HANGS } from "../../../shared/wire/program-report.ts";
 export interface DiagnoseOptions {
   readonly pool: string;
   readonly program: Pick<ProgramProcess, "pid" | "port">;
-  readonly folder: { readonly path: string; readonly hasDatabase: boolean };
+  readonly folder: {
+    readonly path: string;
+    readonly hasDatabase: boolean;
+    readonly files: ReadonlyMap<string, string>;
+  };
   /** Requests that the program has not answered, the oldest first. */
   readonly requests: ReadonlySet<unknown>;
-  readonly health: Pick<ProgramHealth, "found">;
+  readonly health: Pick<ProgramHealth, "found" | "noticed">;
   readonly clock: Clock;
 }
 
@@ -28,7 +33,12 @@ const ANSWER_MS = 5000;
 
 /** Returns when the signal is aborted. */
 export async function diagnoseProgram(options: DiagnoseOptions, signal: AbortSignal): Promise<void> {
-  await Promise.all([findDatabases(options, signal), findSilence(options, signal), findTransaction(options, signal)]);
+  await Promise.all([
+    findDatabases(options, signal),
+    findSilence(options, signal),
+    findTransaction(options, signal),
+    findLinks(options, signal),
+  ]);
 }
 
 /** Looks for databases that the program keeps elsewhere, and for other writers: often until it has one in its folder, and then now and then. */
@@ -45,6 +55,17 @@ async function findDatabases({ program, folder, health, clock }: DiagnoseOptions
     looksAtOthers = harmful !== undefined || !folder.hasDatabase;
     const problem = harmful ? endWriterText(harmful) : problemOfDatabase(program.pid, folder.path, folder.hasDatabase);
     if (problem !== null) health.found(problem, 2 * restMs);
+  }
+}
+
+/** Only a notice, because each machine may have what a link leads to. */
+async function findLinks({ folder, health, clock }: DiagnoseOptions, signal: AbortSignal): Promise<void> {
+  for (let restMs = LOOK_MS; !signal.aborted; restMs = LATER_MS) {
+    await sleep(clock, restMs, signal).catch(() => undefined);
+    const [found] = signal.aborted ? [] : outerLinks(folder.path, folder.files);
+    if (found === undefined) continue;
+    const text = `${found[0]} is a link to ${found[1]}. Other hosts get only the link, so a takeover leaves behind what the program writes there. If it does, move that into the folder, or mount it there`;
+    return health.noticed(text, "the pool has only a link");
   }
 }
 

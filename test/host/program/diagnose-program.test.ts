@@ -26,9 +26,9 @@ test("a program that hangs is named with the cure, and one that works on a long 
   const found: string[] = [];
   const clock = quickClock;
   const program = { pid: server.pid ?? 0, port: Number(String(port)) };
-  const folder = { path: mkdtempSync(join(tmpdir(), "hs-diagnose-")), hasDatabase: true };
+  const folder = { path: mkdtempSync(join(tmpdir(), "hs-diagnose-")), hasDatabase: true, files: new Map() };
   onTestFinished(() => rmSync(folder.path, { recursive: true }));
-  const health = { found: (problem: string) => void found.push(problem) };
+  const health = { found: (problem: string) => void found.push(problem), noticed: () => undefined };
   const ended = diagnoseProgram(
     { pool: "notes", program, folder, requests: new Set(["long"]), health, clock },
     over.signal,

@@ -1,4 +1,5 @@
 /** The program of a host that gains and loses its pool. */
+import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
   appendFileSync,
@@ -56,6 +57,24 @@ const OPENER = `require("node:http").createServer((request, response) => {
     response.end(String(db.prepare("select count(*) as n from t").get().n));
     db.close();
   }).listen(process.env.PORT)`;
+/** Each `POST` adds a row, copies the database to a fixed name, and answers with the rows that the file of the copy has. */
+const copier = (name: string, copies: string): string => `const { DatabaseSync, backup } = require("node:sqlite");
+  const fs = require("node:fs");
+  const [own, copy, sent] = ["app.db", "${name}", "../sent.db"].map((file) => process.env.DATA + "/" + file);
+  const db = new DatabaseSync(own, { timeout: 5000 });
+  db.exec("create table if not exists t (a)");
+  require("node:http").createServer(async (request, response) => {
+    if (request.method === "POST") {
+      db.exec("insert into t values (1)");
+      ${copies};
+    }
+    if (!fs.existsSync(copy)) return response.end();
+    fs.copyFileSync(copy, sent);
+    const download = new DatabaseSync(sent);
+    response.end(String(download.prepare("select count(*) as n from t").get().n));
+    download.close();
+  }).listen(process.env.PORT)`;
+const OVERWRITES = `await backup(db, sent); fs.copyFileSync(sent, copy)`;
 const PROGRAM = `require("node:fs").writeFileSync(process.env.DATA + "/started", String(process.pid));
   require("node:http").createServer((_, response) => response.end("here")).listen(process.env.PORT)`;
 
@@ -157,6 +176,13 @@ async function ask(method: string): Promise<string> {
   await program?.scan();
   await program?.gate.flushed();
   return text;
+}
+
+async function serveAgain(): Promise<void> {
+  access.become("standby");
+  await until(async () => !(await hasProgramOn(join(root, "data"))));
+  access.become("primary");
+  await until(() => runner.isRunning);
 }
 
 beforeEach(() => {
@@ -318,7 +344,7 @@ test.each([
   ["keeps its database open", COUNTER],
   ["opens its database for each request", OPENER],
 ])("a server that %s continues with a backup that somebody moves over it from its own folder", async (_, server) => {
-  const [file, backup] = [join(root, "data", "app.db"), join(root, "data", "backup.db")];
+  const [file, backup] = [join(root, "data", "app.db"), join(root, "data", "monday.db")];
   makeBackup(join(root, "old.db"), 5);
   runner = start(server);
   access.become("primary");
@@ -707,4 +733,99 @@ test("a host that stops leaves no write-ahead log, also if the program is a gran
   await ask("POST");
   await runner.stop();
   expect(existsSync(join(root, "data", "app.db-wal"))).toBe(false);
+});
+
+describe.runIf(process.platform === "linux")("a copy that the server makes of its database", () => {
+  test.each([
+    ["with the backup of SQLite", "await backup(db, copy)"],
+    ["by writing over the last one", OVERWRITES],
+  ])("%s is whole each time, also in the pool", async (_, copies) => {
+    runner = start(copier("export.db", copies));
+    access.become("primary");
+    expect([await ask("POST"), await ask("POST"), await ask("POST")]).toEqual(["1", "2", "3"]);
+    await serveAgain();
+    expect([await ask("GET"), await ask("POST"), await ask("POST")]).toEqual(["3", "4", "5"]);
+    expect(notices).toEqual([]);
+  });
+
+  test("has its commits in the pool if the server begins to use it as a database", async () => {
+    const uses = `if (fs.existsSync(copy)) (globalThis.used ??= new DatabaseSync(copy)).exec("insert into t values (2)");
+      else await backup(db, copy)`;
+    runner = start(copier("copy.db", uses));
+    access.become("primary");
+    for (let count = 0; count < 3; count += 1) await ask("POST");
+    await serveAgain();
+    expect(await ask("GET")).toBe("3");
+  });
+
+  test("is never acknowledged if the host takes it for a database in use, and the notice names the cure", async () => {
+    runner = start(copier("plain.db", OVERWRITES));
+    access.become("primary");
+    expect(await ask("POST")).toBe("1");
+    for (let count = 0; count < 3; count += 1) {
+      await expect(ask("POST")).rejects.toThrow();
+      await until(() => notices.length > count && runner.isRunning);
+    }
+    expect(notices[0]).toContain("backup");
+  });
+});
+
+test.runIf(process.platform === "linux")(
+  "the file of a database that the server has closed has each acknowledged row",
+  async () => {
+    runner = start(OPENER);
+    access.become("primary");
+    for (const count of [1, 2, 3]) {
+      await ask("POST");
+      // Another process, because closing the file here would release the locks of the host.
+      execFileSync("cp", [join(root, "data", "app.db"), join(root, "sent.db")]);
+      const sent = new DatabaseSync(join(root, "sent.db"));
+      expect(sent.prepare("select count(*) as n from t").get()).toEqual({ n: count });
+      sent.close();
+    }
+  },
+);
+
+describe("a file that is only the beginning of a database", () => {
+  function upload(): string {
+    makeBackup(join(root, "old.db"), 5);
+    writeFileSync(join(root, "data", "photo"), readFileSync(join(root, "old.db")).subarray(0, 3000));
+    return join(root, "data", "photo");
+  }
+
+  test("keeps no server from starting again, also beside a change by hand", async () => {
+    runner = start(COUNTER);
+    access.become("primary");
+    await ask("POST");
+    const file = upload();
+    await ask("POST");
+    await serveAgain();
+    expect([await ask("GET"), statSync(file).size]).toEqual(["2", 3000]);
+    await runner.stop();
+    writeFileSync(join(root, "data", "by-hand.txt"), "new");
+    const { fence } = access;
+    access = new Access(memory);
+    access.fence = fenceOf((fence?.epoch ?? 0) + 1);
+    runner = start(COUNTER);
+    access.become("primary");
+    expect([await ask("GET"), existsSync(join(root, "data", "by-hand.txt"))]).toEqual(["2", true]);
+  });
+
+  test("is named at the first start", async () => {
+    const file = upload();
+    runner = start(COUNTER);
+    access.become("primary");
+    await until(() => runner.problem !== null);
+    expect(runner.problem).toContain(`${file}: database disk image is malformed. Repair it, or move it out`);
+  });
+});
+
+test("a link that leads out of the folder is named, because other hosts do not get what it leads to", async () => {
+  for (const name of ["disk", "data/own"]) mkdirSync(join(root, name));
+  symlinkSync("own", join(root, "data", "inner"));
+  symlinkSync("../disk", join(root, "data", "uploads"));
+  runner = start(COUNTER, quickClock);
+  access.become("primary");
+  await until(() => runner.program?.notice !== undefined);
+  expect(runner.program?.notice).toContain(`${join(root, "data", "uploads")} is a link to ${join(root, "disk")}.`);
 });
