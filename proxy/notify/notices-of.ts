@@ -1,6 +1,6 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
-import { bad, step, type Finding } from "../status/findings/finding.ts";
+import { asOutage, bad, step, type Finding } from "../status/findings/finding.ts";
 import { findings } from "../status/findings/findings.ts";
 import { asSeen, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import { isWork } from "../../shared/wire/work.ts";
@@ -29,7 +29,7 @@ export function noticesOf(
     ({ tone }) => tone !== "ok",
   );
   const moving = status.pools.filter(({ state }) => state === "taking-over");
-  const working = moving.flatMap(({ id, trouble }) => (isWork(trouble) ? [longWork(id, trouble)] : []));
+  const working = moving.flatMap(({ id, trouble }) => (isWork(trouble) ? [asOutage(longWork(id, trouble))] : []));
   const found = [...working, ...all.filter(({ tone }) => tone !== "moving")].map(
     ({ tone, headline, detail, steps, kind }, rank): Notice => {
       const isBad = tone === "bad";
@@ -59,19 +59,22 @@ const AFTERWARDS: ReadonlyMap<string, string> = new Map([
 /**
  * Returns the notice of a takeover that nobody planned; `null`: it is none.
  * @param before the host that served the pool until then; absent: this proxy does not know it
+ * @param lastEpoch in which that host served
  */
-export function takeoverNotice(event: Served, before: string | undefined): Notice | null {
+export function takeoverNotice(event: Served, before: string | undefined, lastEpoch = event.epoch - 1): Notice | null {
   const { pool, host, epoch, phases } = event;
   if (phases === null || host === before || epoch === 1 || event.isHandedOver === true) return null;
   // A proxy that starts before its network is up misses the primary, and does not know who served before.
   if (event.isSameTerm === true) return null;
   // A host that stops hands its pools over, and the first takeover of all replaces nobody.
   if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
-  const rest = AFTERWARDS.get(phases.cause) ?? ", and there is nothing for you to do now";
+  // In an epoch between them another host had the pool, and failed before it served.
+  const failed = epoch > lastEpoch + 1 ? "the host that had it last" : (before ?? "the host that served it");
+  const rest = AFTERWARDS.get(phases.cause) ?? ", and this takeover needs nothing from you";
   return {
     about: `takeover of ${pool} in epoch ${epoch}`,
     headline: `${host} has taken ${pool} over${before === undefined ? "" : ` from ${before}`}.`,
-    detail: `The reason: ${causeText(phases.cause, before ?? "the host that served it")}. The takeover took ${spanText(phases.totalMs)}, and began epoch ${epoch}. No acknowledged write is lost${rest}.`,
+    detail: `The reason: ${causeText(phases.cause, failed)}. The takeover took ${spanText(phases.totalMs)}, and began epoch ${epoch}. No acknowledged write is lost${rest}.`,
     steps: [],
     isBad: false,
     lastsMs: 0,

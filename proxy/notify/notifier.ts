@@ -70,7 +70,7 @@ export class Notifier {
   /** Why places could not be told, by place. */
   readonly #problems = new Map<string, string>();
   /** The host that served each pool last. */
-  readonly #served = new Map<PoolId, NodeId>();
+  readonly #served = new Map<PoolId, { readonly host: NodeId; readonly epoch: number }>();
   #isOriginal: boolean;
   #heartbeatDueMs = 0;
   /** Why the heartbeat could not be called; `null`: it was. */
@@ -95,8 +95,9 @@ export class Notifier {
   hear(event: ChangeEvent): void {
     if (event.type === "drill") return this.#tell(drillNotice(event.drill));
     if (event.type !== "served") return;
-    const notice = takeoverNotice(event, this.#served.get(event.pool));
-    this.#served.set(event.pool, event.host);
+    const last = this.#served.get(event.pool);
+    const notice = takeoverNotice(event, last?.host, last?.epoch);
+    this.#served.set(event.pool, event);
     if (notice !== null) this.#tell(notice);
   }
 

@@ -11,7 +11,7 @@ export interface Notice {
   readonly headline: string;
   readonly detail: string;
   readonly steps: readonly NoticeStep[];
-  /** The same for matters that differ only in which pools they name. */
+  /** The same for matters that follow one another while the trouble lasts. */
   readonly kind?: string | undefined;
   /** Whether clients notice it. */
   readonly isBad: boolean;
@@ -77,10 +77,10 @@ export function observe(before: Matters, found: readonly Notice[], isMoving: boo
   return new Map([...after].slice(-MAX_MATTERS));
 }
 
-/** Otherwise nobody would be told of a pool that stays down while others come and go. */
+/** Otherwise nobody would be told of a pool that stays down while others come and go, or while the reason changes. */
 function beginOf({ kind }: Notice, before: Matters, nowMs: number): number {
   const untold = [...before.values()].filter(
-    ({ notice, goneMs, due }) => kind !== undefined && notice.kind === kind && goneMs === null && due.size === 0,
+    (one) => kind !== undefined && one.notice.kind === kind && isThere(one, nowMs) && one.due.size === 0,
   );
   return Math.min(nowMs, ...untold.map(({ sinceMs }) => sinceMs));
 }

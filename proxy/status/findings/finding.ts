@@ -19,7 +19,7 @@ export interface Finding {
   readonly headline: string;
   readonly detail: string;
   readonly steps: readonly Step[];
-  /** The same for findings that differ only in which pools they name. */
+  /** The same for findings that follow one another while the trouble lasts. */
   readonly kind?: string;
   /** Other events say when it began. */
   readonly hasEvents?: true;
@@ -40,6 +40,9 @@ export const warn = (headline: string, detail: string, ...steps: readonly Step[]
   ...bad(headline, detail, ...steps),
   tone: "warn",
 });
+
+/** Marks that pools are out of service. Their list and the reason may change meanwhile. */
+export const asOutage = (finding: Finding): Finding => ({ ...finding, kind: "outage" });
 
 /** Marks what other events tell already. */
 export const withEvents = (finding: Finding): Finding => ({ ...finding, hasEvents: true });

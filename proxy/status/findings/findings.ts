@@ -5,7 +5,7 @@
 import type { ProxyStatus } from "../proxy-status.ts";
 import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { certificateFindings } from "./certificate-findings.ts";
-import { withEvents, type Finding } from "./finding.ts";
+import { asOutage, withEvents, type Finding } from "./finding.ts";
 import { jobFindings } from "./job-findings.ts";
 import { lostFindings, memberFindings, withoutVault } from "./vault-findings.ts";
 import { differentConfigurations, nodeFindings, stillServing } from "./node-findings.ts";
@@ -37,14 +37,14 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
   const unrouted = view.pools.filter((pool) => !isServedElsewhere(pool, view));
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
   return [
-    ...vaultAway(view).map(withEvents),
-    ...refusingWrites(view).map(ofKind("refusing")),
-    ...failing(view).map(ofKind("failing")),
+    ...vaultAway(view).map(withEvents).map(asOutage),
+    ...refusingWrites(view).map(asOutage),
+    ...failing(view).map(asOutage),
     ...causes,
     ...(reach.get("bad") ?? []),
     ...unserved({ ...view, pools: unrouted }, around)
       .map(withEvents)
-      .map(ofKind("unserved")),
+      .map(asOutage),
     // The pool that is being taken over may be the empty one in its place.
     ...lostFindings(view),
     ...takingOver(view).map(withEvents),
@@ -63,10 +63,6 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...differentConfigurations(view),
   ];
 }
-
-const ofKind =
-  (kind: string) =>
-  (finding: Finding): Finding => ({ ...finding, kind });
 
 function isAboutToMove({ id, state, next }: PoolStatus, { maintenance }: ProxyStatus, { waitingMs }: Around): boolean {
   const ms = waitingMs(id);

@@ -276,6 +276,16 @@ describe("a proxy that sees the takeover of another proxy's order", () => {
     },
   );
 
+  it("does not blame the last host that served for the failure of one that was taking over", () => {
+    const world = new World().atWork().dead(A).heard(B, primary(B, 3));
+    const reasons = world.effects.flatMap((effect) =>
+      effect.type === "event" && effect.event.type === "served"
+        ? (takeoverNotice(effect.event, A, 1)?.detail ?? [])
+        : [],
+    );
+    expect(reasons).toEqual([expect.stringMatching(/^The reason: the host that had it last /)]);
+  });
+
   it("reports the new primary even if it never doubted the old one", () => {
     const world = atWork(P2);
     world.heard(B, primary(B, 2));
