@@ -10,6 +10,7 @@ const SUBJECT = "addresses";
 export const STILL_ROUTED =
   "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
+const OR_SECRET = "If it is allowed, one machine may have an old secret: compare them with hotspare secret show";
 
 export const addressFindings = ({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] => [
   ...addresses.flatMap((address) => [
@@ -52,8 +53,8 @@ function withoutBeats(addresses: JudgedView["addresses"], proxies: JudgedView["p
     if (living.length === 0) return [];
     const text = `${by} gets no beats from ${namesOf(living)}`;
     const harm = "Proxies that do not hear one another take addresses from one another, which breaks connections";
-    const line = warning(SUBJECT, `${text}. ${harm}`, LET_BEATS_PASS);
-    return [{ ...warn(`${text}.`, `${harm}.`, stepOf(LET_BEATS_PASS, "")), lines: [line] }];
+    const line = warning(SUBJECT, `${text}. ${harm}`, `${LET_BEATS_PASS}. ${OR_SECRET}`);
+    return [{ ...warn(`${text}.`, `${harm}.`, stepOf(LET_BEATS_PASS, `${OR_SECRET}.`)), lines: [line] }];
   });
 }
 

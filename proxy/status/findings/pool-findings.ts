@@ -130,10 +130,17 @@ export function unserved(
     ...(isVaultOld ? [NEWEST_VAULT] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
     ...hostsBack(hosts, around),
+    ...(hosts.some((host) => !isSilent(host) && host.reason === "rejected") ? [SAME_SECRET] : []),
     step("See why no host takes over.", "It names what each one lacks.", "hotspare doctor"),
   );
   return [{ ...finding, lines: waiting.map((pool) => unservedLine(pool, hosts)) }];
 }
+
+const SAME_SECRET = step(
+  "Check the secret and the clock of this machine.",
+  "Hosts reject the messages of this proxy, so other proxies may be serving.",
+  "hotspare secret show",
+);
 
 const NEWEST_VAULT = step(
   "Put the newest vault back.",

@@ -281,7 +281,7 @@ const rows: readonly Row[] = [
     "a rotation that is not finished on another machine",
     withStandby({ report: report({ keys: ["1".repeat(16), "2".repeat(16)] }) }),
     "warning",
-    /host-b accept more than one key/,
+    /host-b accepts more than one key/,
   ],
   [
     "certificates that cannot be used",

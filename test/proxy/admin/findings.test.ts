@@ -1,5 +1,6 @@
 /** The sentence at the top of the page, for each kind of trouble, from the core's own state. */
 import { describe, expect, test } from "vitest";
+import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { findings } from "../../../proxy/status/findings/findings.ts";
 import { UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { HotspareError } from "../../../shared/errors.ts";
@@ -276,6 +277,21 @@ describe("the status page begins with", () => {
     const [finding] = findings({ ...status, hosts: status.hosts.map((host) => ({ ...host, certificates })) });
     expect(JSON.stringify([finding?.steps, finding?.lines])).toMatch(/Add the new CA.*add the new CA/);
     expect(JSON.stringify(finding)).not.toMatch(/replace the/i);
+  });
+
+  test("the secret as a cause if hosts reject the messages of this proxy", () => {
+    const status = statusOf(followed());
+    const pools = status.pools.map((pool) => ({ ...pool, state: "waiting" as const, primary: null }));
+    const hosts = status.hosts.map((host) => ({ ...host, health: "suspect" as const, reason: "rejected" }));
+    expect(findings({ ...status, pools, hosts })[0]?.steps[0]?.command).toBe("hotspare secret show");
+  });
+
+  test("one kind of matter for an outage whose reason changes", () => {
+    const status = statusOf(followed());
+    const kindOf = (more: object): string | undefined =>
+      noticesOf({ ...status, pools: status.pools.map((pool) => ({ ...pool, primary: null, ...more })) }).found[0]?.kind;
+    const atWork = { state: "taking-over", trouble: "host-b runs schema entry long for 78 s" };
+    expect([kindOf({ state: "waiting" }), kindOf(atWork)]).toEqual(["outage", "outage"]);
   });
 
   test("the maintenance that prevents a takeover, and how to end it", () => {

@@ -22,7 +22,13 @@ export function secretFindings(facts: DoctorFacts): readonly FindingLine[] {
   const rotating = respondingHosts(facts).filter(({ report }) => (report.keys?.length ?? 0) > 1);
   if (rotating.length === 0) return [ok(SUBJECT, `${source} has one key, and only its owner can read it`)];
   const names = rotating.map(({ host }) => host.id).join(", ");
-  return [warning(SUBJECT, `${names} accept more than one key: a rotation is not finished`, "hotspare secret rotate")];
+  return [
+    warning(
+      SUBJECT,
+      `${names} accept${rotating.length === 1 ? "s" : ""} more than one key: a rotation is not finished`,
+      "hotspare secret rotate",
+    ),
+  ];
 }
 
 function differing(facts: DoctorFacts, others: string): FindingLine {
