@@ -216,8 +216,8 @@ groups:
           summary: "{{ $labels.instance }} and {{ $labels.peer }} see different primaries"
           runbook: docs/monitoring.md#proxies-disagree-for-long
       - alert: HotspareMessagesRefused
-        # A host that starts is busy.
-        expr: increase(hotspare_messages_refused_total{code!="HS_OPERATION_BUSY"}[10m]) > 10
+        # A host that starts is busy, and a node that has restarted gets messages for its last start.
+        expr: increase(hotspare_messages_refused_total{code!~"HS_OPERATION_BUSY|HS_MESSAGE_BOOT"}[10m]) > 10
         for: 5m
         labels: { severity: warning }
         annotations:

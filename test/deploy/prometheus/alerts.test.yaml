@@ -732,6 +732,10 @@ tests:
           series: 'hotspare_messages_refused_total{instance="b", job="hotspare-hosts", cluster="shop", code="HS_OPERATION_BUSY"}',
           values: "0x12 40x8",
         }
+      - {
+          series: 'hotspare_messages_refused_total{instance="b", job="hotspare-hosts", cluster="shop", code="HS_MESSAGE_BOOT"}',
+          values: "0x12 40x8",
+        }
     alert_rule_test:
       - eval_time: 20m
         alertname: HotspareMessagesRefused
