@@ -7,7 +7,7 @@
  * Most servers have their database open, and Linux tells which one. Others open it for each request. Their database is found
  * below their working folder, because it has changed since the request began.
  */
-import { existsSync, realpathSync, statSync, writeFileSync, type Dirent } from "node:fs";
+import { accessSync, constants, existsSync, realpathSync, statSync, writeFileSync, type Dirent } from "node:fs";
 import { basename, join, sep } from "node:path";
 import type { ProgramHealth } from "./program-health.ts";
 import type { ProgramProcess } from "./program-process.ts";
@@ -102,7 +102,11 @@ export class MisplacedData {
     this.#fileLooks += 1;
     const own = ownPlace(folder.path);
     const isLeft = (file: string): boolean =>
-      !file.startsWith(own) && !WORTHLESS.test(basename(file)) && !LOG.test(file) && timeOf(file) >= beganMs;
+      !file.startsWith(own) &&
+      !WORTHLESS.test(basename(file)) &&
+      !LOG.test(file) &&
+      timeOf(file) >= beganMs &&
+      mayWrite(file);
     for (const place of workingFolders(program.pid))
       for (const file of filesBelow(place))
         if (isLeft(file)) {
@@ -149,6 +153,16 @@ export class MisplacedData {
 
 /** `0`: there is no such file. */
 const timeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
+
+/** The program has the rights of this host. Otherwise somebody has deployed the file. */
+function mayWrite(file: string): boolean {
+  try {
+    accessSync(file, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /** Somebody may have deleted the folder. */
 const ownPlace = (path: string): string => `${existsSync(path) ? realpathSync(path) : path}${sep}`;
