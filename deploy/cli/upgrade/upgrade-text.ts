@@ -64,8 +64,10 @@ function roleText({ id, kind, pools }: NodeVersions, { starting }: UpgradePlan):
   return [...Map.groupBy(pools, ({ role }) => role)].map(([role, all]) => `${role} of ${all.length}`).join(", ");
 }
 
-function remarkOn({ problem, node, kind }: NodeVersions, own: OwnVersions): string {
+function remarkOn({ problem, node, kind, pools }: NodeVersions, own: OwnVersions): string {
   if (problem !== null) return problem;
+  const trying = pools.find(({ untried }) => untried !== undefined);
+  if (trying !== undefined) return `pool ${trying.pool}: ${trying.untried}`;
   return kind === "host" && node !== null && node !== own.node ? "another Node.js than here" : "";
 }
 
