@@ -53,7 +53,13 @@ function memberOf(
   const host = values.entries("hosts").find((node) => node.id === id);
   const proxy = values.entries("proxies").find((node) => node.id === id);
   const address = host?.member ?? proxy?.member ?? usualAddress(host?.control ?? proxy?.gossip);
-  if (address === null) throw values.conflict("vault.members", [at], id, "an id of `hosts` or `proxies`");
+  if (address === null)
+    throw values.conflict(
+      "vault.members",
+      [at],
+      id,
+      "an id of `hosts` or `proxies` in this file, also for a node that has joined",
+    );
   return { id, address, folder: join(folder, id) };
 }
 

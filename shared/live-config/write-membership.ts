@@ -171,6 +171,21 @@ class MembershipEdit {
 const nameOf = (path: readonly (string | number)[]): string =>
   path.map((part, at) => (typeof part === "number" ? `[${part}]` : at === 0 ? part : `.${part}`)).join("");
 
+/** By list, what commands have added to the cluster and the file lacks. */
+export type UnwrittenEntries = Readonly<Record<"pools" | "hosts" | "proxies", readonly Entry[]>>;
+
+export function unwrittenEntries(file: Config, present: Config): UnwrittenEntries {
+  const lacking = <Item extends { readonly id: string }>(
+    all: readonly Item[],
+    written: readonly Item[],
+  ): readonly Item[] => all.filter(({ id }) => written.every((one) => one.id !== id));
+  return {
+    pools: lacking(present.pools, file.pools).map(poolEntry),
+    hosts: lacking(present.hosts, file.hosts).map(hostEntry),
+    proxies: lacking(present.proxies, file.proxies).map(proxyEntry),
+  };
+}
+
 function hostEntry({ id, listen, control, advertise, data, mode, candidate, vault }: HostConfig): Entry {
   return {
     id,
@@ -194,7 +209,7 @@ function proxyEntry({ id, listen, admin, advertise, gossip }: ProxyConfig): Entr
   };
 }
 
-export function poolEntry({ id, writtenApp, routes, addresses, writtenPreferred }: PoolConfig): Entry {
+function poolEntry({ id, writtenApp, routes, addresses, writtenPreferred }: PoolConfig): Entry {
   const isWhole = routes.length === 1 && routes[0]?.host === null && routes[0].path === "/";
   return {
     id,

@@ -8,6 +8,7 @@ import { systemClock } from "../../shared/system-clock.ts";
 import { openVault } from "../../shared/vault/open/open-vault.ts";
 import { hotspare } from "../deploy/console.ts";
 import { until } from "../until.ts";
+import { freePorts } from "./free-ports.ts";
 import { Nodes } from "./nodes.ts";
 
 test("a file that lacks only an added pool counts as the same configuration, and commands know that pool", async () => {
@@ -84,4 +85,27 @@ test("a backup has the pools that the file of its host lacks", async () => {
   const backup = await openVault(join(nodes.folder, "copy"), { clock: systemClock, random: systemRandom });
   await until(async () => (await readConfigCopy(backup))?.includes("/later") === true, { everyMs: 200 });
   expect(readFileSync(nodes.config, "utf8")).not.toContain("/later");
+});
+
+test("status and doctor miss a proxy that has joined although the file lacks it, and doctor prints its entry", async () => {
+  const nodes = await Nodes.make({ hosts: 1, proxies: 1 });
+  onTestFinished(() => nodes.end());
+  writeFileSync(`${nodes.config}.lock`, "");
+  nodes.startAll();
+  await nodes.served();
+  const { token, address } = JSON.parse(await nodes.command("invite", "--json")) as { token: string; address: string };
+  const [listen = "", admin = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  mkdirSync(join(nodes.folder, "other"));
+  const own = ["--proxy", "--id", "proxy-2", "--listen", listen, "--admin", admin];
+  const run = (file: string, ...args: readonly string[]) =>
+    hotspare([...args, "--config", file], { clock: systemClock });
+  const joined = await run(join(nodes.folder, "other", "hotspare.yaml"), "join", address, "--token", token, ...own);
+  expect(joined.code).toBe(0);
+  await until(async () => /^proxy-2 +down/m.test((await run(nodes.config, "status")).out), { everyMs: 200 });
+  const { code, out } = await run(nodes.config, "doctor");
+  expect([code, out]).toEqual([
+    69,
+    expect.stringContaining('add to proxies in the file of each machine: {"id":"proxy-2"'),
+  ]);
+  expect(readFileSync(nodes.config, "utf8")).not.toContain("proxy-2");
 });

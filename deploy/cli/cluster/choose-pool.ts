@@ -4,7 +4,10 @@ import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 
 /** @throws {HotspareError} HS_USAGE if the pool does not exist, or if there are several and none is named. */
-export function choosePool({ pools, file }: Config, name: string | undefined): PoolId {
+export function choosePool(
+  { pools, file }: Pick<Config, "file"> & { readonly pools: readonly { readonly id: PoolId }[] },
+  name: string | undefined,
+): PoolId {
   const known = pools.map(({ id }) => id);
   const [only, ...others] = known;
   const chosen = name === undefined ? only : known.find((id) => id === name);

@@ -95,6 +95,8 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
   const chosen =
     mergedView(asked.flatMap(({ id, view }) => (view === null ? [] : [{ id, view }]))) ??
     (await viewOfHosts(config, asking));
+  const { present, ...expected } = await expectedHash(config, chosen, asking);
+  if (hasOtherProxies(config, present)) return await clusterStatus(present, asking);
   const { sockets, clock } = asking;
   const addresses = await askedAddresses(config, clusterAddresses(chosen, views), { sockets: sockets.control, clock });
   // These three are true only of the proxy that was chosen.
@@ -103,7 +105,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     ...NOT_SHOWN,
     copyOf: config.copyOf,
     ...shown,
-    ...(await expectedHash(config, chosen, asking)),
+    ...expected,
     proxies: asked.map(({ id, view, reason, isUntrusted = false }) => {
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
@@ -135,13 +137,20 @@ async function expectedHash(
   config: Config,
   view: View,
   { snapshot }: StatusQuery,
-): Promise<Pick<ClusterStatus, "configHash" | "lacksDecisions">> {
+): Promise<Pick<ClusterStatus, "configHash" | "lacksDecisions"> & { readonly present: Config }> {
   const differs = view.hosts.some(({ configHash }) => configHash !== null && configHash !== config.hash);
   const signed = differs ? await snapshot?.() : null;
-  if (signed?.hosts.some(({ report }) => report !== null))
-    return { configHash: effectiveConfig(config, signed.decisions).hash };
-  return { configHash: config.hash, ...(differs && hasOtherPools(config, view) && { lacksDecisions: true }) };
+  if (signed?.hosts.some(({ report }) => report !== null)) {
+    const present = effectiveConfig(config, signed.decisions);
+    return { present, configHash: present.hash };
+  }
+  const lacks = differs && hasOtherPools(config, view);
+  return { present: config, configHash: config.hash, ...(lacks && { lacksDecisions: true }) };
 }
+
+/** Returns whether a proxy has joined or left, and the file does not say so. */
+export const hasOtherProxies = (file: Config, { proxies }: Config): boolean =>
+  proxies.length !== file.proxies.length || proxies.some(({ id }) => file.proxies.every((one) => one.id !== id));
 
 /** Returns whether the nodes have more pools than the file, as after `pool add`. */
 export const hasOtherPools = (config: Pick<Config, "pools">, { pools }: Pick<View, "pools">): boolean =>

@@ -3,6 +3,7 @@ import { statSync } from "node:fs";
 import type { Config, ProxyConfig, SecretSource } from "../../../shared/config/settings/config.ts";
 import { filesIn } from "../../../shared/config/acme-of.ts";
 import { TLS_SECTIONS, type TlsSection } from "../../../shared/config/settings/tls-settings.ts";
+import { unwrittenEntries } from "../../../shared/live-config/write-membership.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { readSecretEntries, readSecretText } from "../../../shared/config/read-secret.ts";
@@ -17,7 +18,7 @@ import { busyText } from "../../../proxy/status/busy-workers.ts";
 import { dataProbe } from "../../../proxy/nodes/data-probe.ts";
 import type { ClusterSnapshot, HostReply } from "../cluster/cluster-client.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
-import { clusterStatus, type ClusterStatus } from "../cluster/cluster-status.ts";
+import { clusterStatus, hasOtherProxies, type ClusterStatus } from "../cluster/cluster-status.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { socketsIfUsable } from "../cluster/command-networks.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
@@ -45,15 +46,16 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   const own = await nodesOnThisMachine(file, thisMachine(context.clock));
   const tls = await Promise.all(TLS_SECTIONS.flatMap((section) => tlsFacts(file, section, context) ?? []));
   const network = await socketsIfUsable(file, context);
-  const [status, snapshot] = await Promise.all([statusOf(file, network, context), snapshotOf(file, context)]);
+  const [ofFile, snapshot] = await Promise.all([statusOf(file, network, context), snapshotOf(file, context)]);
   const config = effectiveConfig(file, snapshot.decisions);
+  const status = hasOtherProxies(file, config) ? await statusOf(config, network, context) : ofFile;
   const isIn = (id: string): boolean => !snapshot.decisions.removed.includes(id);
   const asked = snapshot.hosts.filter(({ host }) => isIn(host.id));
   const silent = asked.flatMap(({ host, report }) => (report === null ? [host] : []));
-  const refusals = await askRefusals(file, silent, context);
+  const refusals = await askRefusals(config, silent, context);
   const [hosts, proxies] = await Promise.all([
     Promise.all(asked.map((one) => hostFacts(one, refusals, context))),
-    Promise.all(file.proxies.filter(({ id }) => isIn(id)).map((one) => proxyFacts(one, refusals, context))),
+    Promise.all(config.proxies.filter(({ id }) => isIn(id)).map((one) => proxyFacts(one, refusals, context))),
   ]);
   const hashes = [...asked.map(({ report }) => report), ...status.proxies].map((node) => node?.configHash ?? null);
   const differs = hashes.some((hash) => hash !== null && hash !== config.hash);
@@ -68,7 +70,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   ]);
   return {
     config,
-    unwritten: config.pools.filter(({ id }) => file.pools.every((pool) => pool.id !== id)),
+    unwritten: unwrittenEntries(file, config),
     wallMs: context.clock.wallMs(),
     own,
     outgoingPorts: readOutgoingPorts(),

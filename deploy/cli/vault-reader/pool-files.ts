@@ -52,7 +52,8 @@ export async function choosePoolIn(
   warn: (text: string) => void,
 ): Promise<PoolId> {
   const found = await choosePools(vault, config, name);
-  const pool = (name === undefined ? undefined : found[0]) ?? choosePool(config, name);
+  const pools = name === undefined && config.pools.length === 1 ? config.pools : found.map((id) => ({ id }));
+  const pool = choosePool({ file: config.file, pools }, name);
   const others = found.filter((id) => id !== pool);
   if (others.length > 0) warn(`this is pool ${pool}. The vault also has ${others.join(", ")}: choose with --pool`);
   return pool;

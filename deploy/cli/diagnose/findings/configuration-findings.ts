@@ -2,7 +2,6 @@
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
-import { poolEntry } from "../../../../shared/live-config/write-membership.ts";
 import { hasOtherPools } from "../../cluster/cluster-status.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
@@ -22,7 +21,7 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   const { config } = facts;
   return [
     ...copies(facts),
-    ...unwrittenPools(facts),
+    ...unwrittenLists(facts),
     ...viewLines(facts, SUBJECT),
     ...restarts(doctorView(facts)),
     ...machines(config),
@@ -44,16 +43,16 @@ const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
   );
 
 /** The shipped units give nodes no right to write their file. */
-const unwrittenPools = ({ config, unwritten = [] }: DoctorFacts): readonly FindingLine[] =>
-  unwritten.length === 0
-    ? []
-    : [
-        warning(
+const unwrittenLists = ({ config, unwritten }: DoctorFacts): readonly FindingLine[] =>
+  Object.entries(unwritten ?? {}).flatMap(([list, entries]) =>
+    entries.length === 0
+      ? []
+      : warning(
           SUBJECT,
-          `${config.file} lacks pools that a command has added, so their routes and applications would be lost with the vault`,
-          `add to pools in the file of each machine: ${unwritten.map((pool) => JSON.stringify(poolEntry(pool))).join(", ")}`,
+          `${config.file} lacks ${list} that a command has added, so their settings would be lost with the vault`,
+          `add to ${list} in the file of each machine: ${entries.map((entry) => JSON.stringify(entry)).join(", ")}`,
         ),
-      ];
+  );
 
 function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;

@@ -1,11 +1,6 @@
 /** All facts that the doctor judges, collected once. The checks are pure functions of them. */
-import type {
-  Config,
-  HostConfig,
-  ProxyConfig,
-  TlsFiles,
-  PoolConfig,
-} from "../../../../shared/config/settings/config.ts";
+import type { UnwrittenEntries } from "../../../../shared/live-config/write-membership.ts";
+import type { Config, HostConfig, ProxyConfig, TlsFiles } from "../../../../shared/config/settings/config.ts";
 import type { Decisions } from "../../../../shared/formats/revisions/decisions.ts";
 import type { FileSystem } from "../../../../shared/vault/mount.ts";
 import type { TlsConcern } from "../../../../shared/tls/tls-concerns.ts";
@@ -158,8 +153,7 @@ export interface MissingHook {
 
 export interface DoctorFacts {
   readonly config: Config;
-  /** Pools of `config` that a command has added, and that its file lacks. */
-  readonly unwritten?: readonly PoolConfig[];
+  readonly unwritten?: UnwrittenEntries;
   readonly wallMs: number;
   /** Ids of the nodes on this machine. */
   readonly own: ReadonlySet<string>;
