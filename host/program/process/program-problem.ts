@@ -78,11 +78,19 @@ export function openTransactionOf(pid: number): string | null {
   return found?.file.replace(BESIDE, "") ?? null;
 }
 
+const OF_LINES: readonly (readonly [RegExp, string])[] = [
+  [
+    /database is locked|SQLITE_BUSY/i,
+    `the program says "database is locked". If it sets journal_mode=delete or locking_mode=exclusive, remove that; otherwise give its connections a busy_timeout`,
+  ],
+  [
+    /\[nodemon\] restarting due to changes/,
+    "nodemon restarts the server, which breaks requests. It does so also when files of the cluster change. Start the server without nodemon, and give `hotspare up` the option --watch",
+  ],
+];
+
 /** For a line of its output. */
-export const problemOfLine = (line: string): string | null =>
-  /database is locked|SQLITE_BUSY/i.test(line)
-    ? `the program says "database is locked". If it sets journal_mode=delete or locking_mode=exclusive, remove that; otherwise give its connections a busy_timeout`
-    : null;
+export const problemOfLine = (line: string): string | null => OF_LINES.find(([sign]) => sign.test(line))?.[1] ?? null;
 
 /**
  * For a program that started in advance, and whose files have changed since. `isDatabase`: its processes expect changes of

@@ -146,3 +146,7 @@ test("the problem of a program with a locked database is its journal mode", () =
   expect(problemOfLine("sqlite3.OperationalError: database is locked")).toContain("journal_mode=delete");
   expect(problemOfLine("the database is open")).toBeNull();
 });
+
+test("the problem of a server that nodemon restarts is nodemon", () => {
+  expect(problemOfLine("\u001B[32m[nodemon] restarting due to changes...\u001B[39m")).toContain("without nodemon");
+});
