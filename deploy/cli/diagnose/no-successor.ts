@@ -11,7 +11,7 @@ export function noSuccessorText(
   { id, state, primary, able, awaits = null, exported = null, alone = null }: PoolStatus,
   hosts: readonly HostStatus[],
   config: Pick<Config, "hosts">,
-  proxies: readonly Pick<ProxyNodeStatus, "id" | "certificates">[],
+  proxies: readonly (Pick<ProxyNodeStatus, "id" | "certificates"> & Restarting)[],
 ): string | null {
   if (able === undefined || able.length > 0 || exported !== null || alone !== null) return null;
   // A host that is awaited may still return, and the others may still start.
@@ -20,12 +20,26 @@ export function noSuccessorText(
   const others = hosts.filter((host) => host.id !== primary && !idle.has(host.id));
   if (others.length === 0) return null;
   const what = primary === null ? "no host can take it over now" : "no failover is possible now";
+  const stale = oldVaultText({ hosts, proxies });
+  if (stale !== null) return `${what} (${stale})`;
   const why = (host: HostStatus): string => {
     const blind = proxies.filter(({ certificates = [] }) => isDataRejected(certificates, host.id));
     if (blind.length === 0) return whyUnable(host, id);
     return `a certificate is rejected between it and ${blind.map((proxy) => proxy.id).join(" and ")}`;
   };
   return `${what} (${others.map((host) => `${host.id}: ${why(host)}`).join(", ")})`;
+}
+
+interface Restarting {
+  readonly id: string;
+  readonly pendingRestart?: readonly string[];
+}
+
+/** After a move of the vault, proxies that still run order no host that is on the new one. `null`: there are none. */
+export function oldVaultText({ hosts, proxies }: Record<"hosts" | "proxies", readonly Restarting[]>): string | null {
+  const isOld = ({ pendingRestart = [] }: Restarting): boolean => pendingRestart.includes("vault.id");
+  const old = proxies.filter(isOld).map(({ id }) => id);
+  return old.length === 0 || hosts.some(isOld) ? null : `proxies still expect the old vault: restart ${old.join(", ")}`;
 }
 
 function whyUnable(host: HostStatus, pool: string): string {

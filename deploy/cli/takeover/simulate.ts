@@ -14,6 +14,7 @@ import {
   withoutOffline,
   type AddressForecast,
 } from "./address-forecast.ts";
+import { oldVaultText } from "../diagnose/no-successor.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
   configuredCommand,
@@ -57,6 +58,7 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
     addresses,
     members,
     doubts,
+    obstacle,
   } = await ask(config, { killed, host: options.host }, context).finally(() => spinner.end());
   const pools = all.filter(({ pool }) => only === null || pool === only);
   const entries = proxyAddressTexts(config, killed);
@@ -70,6 +72,8 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
   context.print(options.json ? JSON.stringify(answer) : forecastText(pools, texts));
   const unserved = pools.find(({ failsOver, successor }) => failsOver && successor === null);
   if (unserved) throw unservedThen(unserved.pool, "no host would take it over");
+  const moved = pools.find(({ failsOver }) => failsOver);
+  if (moved && obstacle !== null) throw unservedThen(moved.pool, obstacle);
   const stopped = pools.find(({ primary, failsOver }) => failsOver || primary !== null);
   if (stopped && members.stops.length > 0) throw unservedThen(stopped.pool, members.text ?? "");
 }
@@ -80,6 +84,8 @@ const unservedThen = (pool: string, reason: string): HotspareError =>
 interface Forecasts extends LossForecast {
   readonly addresses: readonly AddressForecast[];
   readonly doubts: readonly string[];
+  /** Why proxies would order no host, however fit it is. */
+  readonly obstacle: string | null;
 }
 
 async function ask(
@@ -101,6 +107,7 @@ async function ask(
       ...forecastLoss(cluster, killed),
       addresses: addressForecast(status.addresses, kept, shutOutProxies(status, config.tls)),
       doubts: forecastDoubts(status, killed),
+      obstacle: status.pools.some(({ able }) => able?.length === 0) ? oldVaultText(status) : null,
     };
   });
 }

@@ -57,7 +57,11 @@ async function run(config: Config, { from, json, ...options }: CopyOptions, cont
   });
   if (json) return context.print(JSON.stringify({ pools: copied.map(transferJson) }));
   for (const pool of copied) context.print(transferText(pool, { dryRun }));
-  if (!dryRun) context.print(`${placeLabel(vaults[0].vault.directory)} is sealed: hosts no longer serve its pools`);
+  if (dryRun) return;
+  context.print(`${placeLabel(vaults[0].vault.directory)} is sealed: hosts no longer serve its pools`);
+  context.print(
+    "Copy the file to every machine, start the hosts, and restart each proxy: until then there is no failover",
+  );
 }
 
 const INTERRUPTED = new HotspareError("HS_USAGE", {
