@@ -84,6 +84,10 @@ export class AnswerGate<Answer> {
     return this.#options.mark() !== this.#published;
   }
 
+  get isPublishing(): boolean {
+    return this.#isPublishing;
+  }
+
   /** Whether a request that may write is under way. */
   get hasWriters(): boolean {
     return this.#writers.size > 0;

@@ -140,3 +140,6 @@ function databaseOf(folder: string, name: string): string | null {
 /** @param what the pool has it as somebody has left it. */
 export const takenData = (what: string, { id, lsn }: Pick<PoolAccess, "id" | "lsn">): string =>
   `the pool continues with ${what} as somebody has left it. It had ${lsn} commits before: \`hotspare restore --pool ${id} --lsn ${lsn} --to before\` writes that state into the new folder before`;
+
+export const frequentCopy = (file: string): string =>
+  `${file} counts as a copy because of its path, so the vault gets all of it after each change. If it is a database in use, give it a path without backup, copy, dump, export and snapshot`;

@@ -13,6 +13,7 @@ import type { PoolFiles } from "../app/files/pool-files.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { PrimaryTask } from "../replica/primary-task.ts";
 import { AnswerGate } from "./answer-gate.ts";
+import { frequentCopy } from "./data-news.ts";
 import { ClosedDatabases } from "./data/closed-databases.ts";
 import { DeletedFiles } from "./data/deleted-files.ts";
 import { claimFolder, type FolderUse } from "./data/folder-claim.ts";
@@ -269,7 +270,12 @@ export class ProgramRunner implements PrimaryTask {
     const over = new AbortController();
     const replaced = new ReplacedBlocks(access, clock, over.signal);
     const deleted = new DeletedFiles(clock);
-    const closed = new ClosedDatabases(folder, (name) => usesDeleted(program.pid, folder.path, name, name));
+    const closed = new ClosedDatabases({
+      folder,
+      isOpen: (name) => usesDeleted(program.pid, folder.path, name, name),
+      onFrequent: (name) => health.noticed(frequentCopy(join(folder.path, name)), "a copy changes often"),
+      clock,
+    });
     // The program may have written since it started, so the gate begins with what the pool has.
     let first = folder.isPublished ? mark : null;
     let largeMs = Number.NEGATIVE_INFINITY;

@@ -31,7 +31,7 @@ export async function watchFolder(
     const beganMs = clock.monotonicMs();
     await scan();
     restMs = Math.max(LOOK_MS, (clock.monotonicMs() - beganMs) / SEARCH_PART);
-    closed.complete();
+    if (!gate.isPublishing) closed.complete();
     const isGrowing = gate.hasWriters && clock.monotonicMs() - largeMs() < GROWING_MS;
     if (!gate.isBehind) folder.emptyLogs();
     else if (!isGrowing) await gate.flushed();

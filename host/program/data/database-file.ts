@@ -107,7 +107,11 @@ export class DatabaseFile {
     if (this.isOverwritten || this.#moves.text === before) return;
     // The next write gets another time, even while the clock of the file system stands still.
     const { atime, mtimeMs } = fstatSync(this.#database);
-    futimesSync(this.#database, atime, new Date(mtimeMs - TICK_MS));
+    try {
+      futimesSync(this.#database, atime, new Date(mtimeMs - TICK_MS));
+    } catch {
+      return; // Only the owner of a file may set its time.
+    }
     this.#changed = this.#readChanged();
   }
 

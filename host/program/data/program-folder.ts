@@ -58,7 +58,6 @@ export class ProgramFolder {
   readonly #renamed = new Map<string, string>();
   #hasBegun = false;
   readonly #mayBePlain: (name: string) => boolean;
-  #isPublishing = false;
   readonly #unopened: UnopenedLogs;
 
   /**
@@ -315,7 +314,6 @@ export class ProgramFolder {
     for (const log of this.#gone.splice(0)) log.close();
     const places = [...this.#databases].map(([path, database]) => ({ path, database, place: database.seen }));
     const databases = places.flatMap(({ path, database }) => changedDatabase(this.path, path, database) ?? []);
-    this.#isPublishing = true;
     const files = this.#files;
     const present = new Set([...this.#databases.keys(), ...files.keys(), ...this.#renamed.keys()]);
     const changed = [...files].filter(([path, state]) => this.#published.get(path) !== state);
@@ -330,7 +328,6 @@ export class ProgramFolder {
           database.log.published(place);
         }
         [this.#published, this.#known, this.isPublished] = [files, present, true];
-        this.#isPublishing = false;
       },
     };
   }
@@ -346,10 +343,10 @@ export class ProgramFolder {
       if (published !== null && published.frame > 0 && isSame(log.place, published)) log.empty(published);
   }
 
-  /** Closes a database that the pool has as it is. It counts as any other file until it changes. Otherwise does nothing. */
+  /** Closes a database if the pool has it as it is. It then counts as any other file until it changes. Call it between records. */
   release(name: string): void {
     const { log, published = null } = this.#databases.get(name) ?? {};
-    const state = this.#isPublishing || published === null ? null : (log?.release(published) ?? null);
+    const state = published === null ? null : (log?.release(published) ?? null);
     if (state === null) return;
     this.#databases.delete(name);
     this.#files = new Map(this.#files).set(name, state);

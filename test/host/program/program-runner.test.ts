@@ -748,6 +748,13 @@ describe.runIf(process.platform === "linux")("a copy that the server makes of it
     expect(notices).toEqual([]);
   });
 
+  test("is named if it changes as often as a database in use", async () => {
+    runner = start(copier("copy.db", OVERWRITES));
+    access.become("primary");
+    for (let count = 0; count < 5; count += 1) await ask("POST");
+    expect(runner.program?.notice).toContain("copy.db counts as a copy because of its path");
+  });
+
   test("has its commits in the pool if the server begins to use it as a database", async () => {
     const uses = `if (fs.existsSync(copy)) (globalThis.used ??= new DatabaseSync(copy)).exec("insert into t values (2)");
       else await backup(db, copy)`;
