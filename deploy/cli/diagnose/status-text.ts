@@ -9,7 +9,7 @@ import { jobRemarks } from "../../../shared/wire/job-report.ts";
 import { programRemarks } from "../../../shared/wire/program-report.ts";
 import { isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { SAID_THERE, rivalText } from "../../../proxy/status/address-view.ts";
-import { noSuccessorText } from "./no-successor.ts";
+import { noSuccessorText } from "../cluster/no-successor.ts";
 import { roleText } from "./role-text.ts";
 import type { HostStatus, PoolStatus, BackupStatus } from "../../../proxy/status/status-view.ts";
 import { nodeRemarks } from "../../../proxy/status/node-remarks.ts";

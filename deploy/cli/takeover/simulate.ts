@@ -14,7 +14,7 @@ import {
   withoutOffline,
   type AddressForecast,
 } from "./address-forecast.ts";
-import { oldVaultText } from "../diagnose/no-successor.ts";
+import { oldVaultText } from "../cluster/no-successor.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
   configuredCommand,
