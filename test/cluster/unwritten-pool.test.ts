@@ -87,7 +87,7 @@ test("a backup has the pools that the file of its host lacks", async () => {
   expect(readFileSync(nodes.config, "utf8")).not.toContain("/later");
 });
 
-test("status and doctor miss a proxy that has joined although the file lacks it, and doctor prints its entry", async () => {
+test("status and doctor report a dead proxy that has joined although the file lacks it, and doctor prints its entry", async () => {
   const nodes = await Nodes.make({ hosts: 1, proxies: 1 });
   onTestFinished(() => nodes.end());
   writeFileSync(`${nodes.config}.lock`, "");
@@ -108,4 +108,30 @@ test("status and doctor miss a proxy that has joined although the file lacks it,
     expect.stringContaining('add to proxies in the file of each machine: {"id":"proxy-2"'),
   ]);
   expect(readFileSync(nodes.config, "utf8")).not.toContain("proxy-2");
+});
+
+test("a machine cannot join with the name of a removed host until the cure of doctor has taken that out of the file", async () => {
+  const nodes = await Nodes.make({ hosts: 2, proxies: 1 });
+  onTestFinished(() => nodes.end());
+  writeFileSync(`${nodes.config}.lock`, "");
+  nodes.startAll();
+  await nodes.served();
+  await nodes.command("node", "offline", "host-b");
+  await nodes.signal("host-b", "SIGTERM");
+  await nodes.command("node", "remove", "host-b", "--yes");
+  expect(await nodes.output("doctor")).toContain("delete host-b from the file of each machine");
+  const [listen = "", control = ""] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  mkdirSync(join(nodes.folder, "other"));
+  const own = ["--id", "host-b", "--listen", listen, "--control", control, "--vault", join(nodes.folder, "vault")];
+  const joins = async () => {
+    const { token, address } = JSON.parse(await nodes.command("invite", "--json")) as {
+      token: string;
+      address: string;
+    };
+    const file = join(nodes.folder, "other", "hotspare.yaml");
+    return await hotspare(["join", address, "--token", token, ...own, "--config", file], { clock: systemClock });
+  };
+  expect((await joins()).err).toContain("It was removed, but hotspare.yaml still has it");
+  writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replace(/^.*id: host-b.*\n/m, ""));
+  expect(await joins()).toMatchObject({ code: 0 });
 });

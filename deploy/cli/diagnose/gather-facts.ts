@@ -71,6 +71,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   return {
     config,
     unwritten: unwrittenEntries(file, config),
+    undeleted: [...file.hosts, ...file.proxies].map(({ id }) => id).filter((id) => !isIn(id)),
     wallMs: context.clock.wallMs(),
     own,
     outgoingPorts: readOutgoingPorts(),

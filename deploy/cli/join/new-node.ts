@@ -52,20 +52,26 @@ export class NewNode {
    */
   draft(file: Config, decisions: Decisions): Config {
     const sum = effectiveConfig(file, decisions);
-    if (this.#isIn(sum)) return this.#inPlace(sum);
+    if (this.#isIn(sum, "Choose another id, or remove that node first")) return this.#inPlace(sum);
+    // The entry of a removed node would count again with its name, because the file goes before a registration.
+    this.#isIn(
+      file,
+      "It was removed, but hotspare.yaml still has it. Delete it there on each machine, or choose another id",
+    );
     return this.#node.kind === "host"
       ? { ...sum, hosts: [...sum.hosts, this.#node.host] }
       : { ...sum, proxies: [...sum.proxies, this.#node.proxy] };
   }
 
-  #isIn({ hosts, proxies }: Config): boolean {
+  /** @throws {HotspareError} HS_DECISION_REFUSED with `advice`, if the name is there with other addresses. */
+  #isIn({ hosts, proxies }: Config, advice: string): boolean {
     const known = [...hosts, ...proxies].find(({ id }) => id === this.id);
     if (known === undefined) return false;
     const own = this.#node.kind === "host" ? this.#node.host : this.#node.proxy;
     const addresses = ["listen", "advertise", "control", "admin", "gossip"] as const;
     const same = addresses.every((key) => JSON.stringify(valueOf(known, key)) === JSON.stringify(valueOf(own, key)));
     if (same) return true;
-    const reason = `there is already a node ${this.id} with other addresses. Choose another id, or remove that node first`;
+    const reason = `there is already a node ${this.id} with other addresses. ${advice}`;
     throw new HotspareError("HS_DECISION_REFUSED", { reason });
   }
 

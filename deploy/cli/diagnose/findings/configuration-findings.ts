@@ -22,6 +22,7 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   return [
     ...copies(facts),
     ...unwrittenLists(facts),
+    ...undeletedNodes(facts),
     ...viewLines(facts, SUBJECT),
     ...restarts(doctorView(facts)),
     ...machines(config),
@@ -53,6 +54,17 @@ const unwrittenLists = ({ config, unwritten }: DoctorFacts): readonly FindingLin
           `add to ${list} in the file of each machine: ${entries.map((entry) => JSON.stringify(entry)).join(", ")}`,
         ),
   );
+
+const undeletedNodes = ({ config, undeleted = [] }: DoctorFacts): readonly FindingLine[] =>
+  undeleted.length === 0
+    ? []
+    : [
+        warning(
+          SUBJECT,
+          `${config.file} still has ${undeleted.join(", ")}, which a command has removed. A new node of that name would get the old addresses`,
+          `delete ${undeleted.join(", ")} from the file of each machine`,
+        ),
+      ];
 
 function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;

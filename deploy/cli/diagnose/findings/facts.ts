@@ -154,6 +154,8 @@ export interface MissingHook {
 export interface DoctorFacts {
   readonly config: Config;
   readonly unwritten?: UnwrittenEntries;
+  /** Nodes that a command has removed, and that the file still has. */
+  readonly undeleted?: readonly string[];
   readonly wallMs: number;
   /** Ids of the nodes on this machine. */
   readonly own: ReadonlySet<string>;
