@@ -58,6 +58,8 @@ test("the doctor does not look for a removed node, though this copy of the file 
   expect((await texts()).filter((text) => about.test(text)).length).toBeGreaterThan(1);
   nodes.decisions = { ...nodes.decisions, revision: 4, removed: ["host-c", "proxy-2"] };
   const after = await texts();
-  expect(after.filter((text) => about.test(text))).toEqual([]);
+  expect(after.filter((text) => about.test(text))).toEqual([
+    expect.stringContaining("still has host-c, proxy-2, which a command has removed"),
+  ]);
   expect(after).toContainEqual(expect.stringContaining("host-b writes to the vault"));
 });
