@@ -8,7 +8,7 @@ import { reasonOf } from "../../shared/errors.ts";
 import type { ProgramReport } from "../../shared/wire/program-report.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { asideData, unusedData } from "./data-news.ts";
-import { EarlyFolder, isBusy } from "./data/early-folder.ts";
+import { EarlyFolder, isBusy, Outdated } from "./data/early-folder.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import { beforeReplacing } from "./process/other-writers.ts";
@@ -143,7 +143,7 @@ export class EarlyProgram {
     }
   }
 
-  /** Runs the program once. Returns why it ended; `null`: the pool has nothing to start it with. */
+  /** Runs the program once. Returns why it failed; `null`: it has not, or the pool has nothing to start it with. */
   async #live(signal: AbortSignal): Promise<string | null> {
     const { access, command, data, name, env, unsetEnv, clock, log } = this.#options;
     // In parts, because the host answers nobody while it writes one. `null`: there is more.
@@ -187,7 +187,7 @@ export class EarlyProgram {
     return fence === null || fence.owner === host || fence.epoch <= this.#left.epoch;
   }
 
-  /** Resolves at a takeover. */
+  /** Resolves at a takeover, and when the program needs a fresh copy. */
   async #follow(early: EarlyFolder, signal: AbortSignal): Promise<null> {
     const { access, clock, data } = this.#options;
     for (let restMs = FOLLOW_MS; ;) {
@@ -205,6 +205,10 @@ export class EarlyProgram {
           early.follow(db, this.#wholeFiles(db, FOLLOW_BYTES), "early");
         });
       } catch (error) {
+        if (error instanceof Outdated) {
+          this.#options.log.info({ reason: error.message }, "the program starts anew");
+          return null;
+        }
         if (!isBusy(error)) throw error;
       }
       await this.#published.fetch();

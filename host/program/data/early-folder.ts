@@ -43,11 +43,14 @@ const PIECE_BYTES = 1024 * 1024;
 export class EarlyFolder {
   readonly folder: ProgramFolder;
   readonly #connections = new Map<string, DatabaseSync>();
+  /** The databases with which the program began. */
+  readonly #first: ReadonlySet<string>;
   #version: number;
 
   /** `path` has the files of the pool at that version. */
   constructor(path: string, version: number) {
     this.folder = new ProgramFolder(path, true);
+    this.#first = new Set(this.folder.databases.keys());
     this.#version = version;
   }
 
@@ -61,6 +64,11 @@ export class EarlyFolder {
     const files: Files = new Map(filesOf(db).map((row) => [String(row["path"]), row]));
     const isKnown = folder.scan() === null;
     const databases = [...files].filter(([, row]) => Number(row["block_bytes"]) <= MAX_PAGE_BYTES);
+    const isAdded = databases.some(
+      ([name, row]) => !folder.databases.has(name) && Number(row["version"]) > this.#version,
+    );
+    if (isAdded || [...this.#first].some((name) => !files.has(name)))
+      throw new Outdated("the pool has got or lost a database");
     if (
       !isKnown ||
       databases.length !== folder.databases.size ||
@@ -164,6 +172,9 @@ export class EarlyFolder {
     folder.accept(states);
   }
 }
+
+/** The program has to start anew, but nothing is wrong with it. */
+export class Outdated extends Error {}
 
 /** The program writes just now, or the host does not have everything yet. */
 class Unready extends Error {}

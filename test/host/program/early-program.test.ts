@@ -194,3 +194,16 @@ test.each([
   start({ does: `${opens} ${waits} own.exec("create table t (a)")` });
   await until(() => early?.problem?.includes("different databases") === true);
 });
+
+test("a program starts anew without a failure when the pool gets another database", async () => {
+  const program = start();
+  await answers();
+  const problems = new Set<string | null>();
+  primary.exec(`vacuum into '${join(root, "served", "backup.db")}'`);
+  write(2);
+  await until(() => {
+    problems.add(program.problem);
+    return existsSync(join(data, "backup.db")) && program.report?.state === "answers";
+  });
+  expect([[...problems], program.report?.failed]).toEqual([[null], undefined]);
+});
