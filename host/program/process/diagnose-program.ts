@@ -60,8 +60,8 @@ async function findDatabases({ program, folder, health, clock }: DiagnoseOptions
 
 /** Only a notice, because each machine may have what a link leads to. */
 async function findLinks({ folder, health, clock }: DiagnoseOptions, signal: AbortSignal): Promise<void> {
-  for (let restMs = LOOK_MS; !signal.aborted; restMs = LATER_MS) {
-    await sleep(clock, restMs, signal).catch(() => undefined);
+  while (!signal.aborted) {
+    await sleep(clock, LOOK_MS, signal).catch(() => undefined);
     const [found] = signal.aborted ? [] : outerLinks(folder.path, folder.files);
     if (found === undefined) continue;
     const text = `${found[0]} is a link to ${found[1]}. Other hosts get only the link, so a takeover leaves behind what the program writes there. If it does, move that into the folder, or mount it there`;

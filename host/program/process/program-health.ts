@@ -2,6 +2,7 @@
  * What this host knows of its program: whether it starts, answers or fails, what it has said last, and why it cannot work.
  * For the log, `hotspare status` and the page.
  */
+import { stripVTControlCharacters } from "node:util";
 import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
@@ -202,7 +203,7 @@ export class ProgramHealth {
   };
 
   readonly onLine = (line: string): void => {
-    this.#lastLine = line;
+    this.#lastLine = stripVTControlCharacters(line);
     this.#hasOutput = true;
     if (this.#error.read(line)) this.#errorMs = this.#options.clock.monotonicMs();
     this.#options.log.info({ program: true }, line);
