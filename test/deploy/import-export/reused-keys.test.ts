@@ -390,3 +390,29 @@ test("undo asks about reused numbers also if --changed names a column of a table
   await expect(shop.undo({ changed: "customer" })).rejects.toThrow("--renumber orders");
   expect(shop.orders).toEqual(ALL.slice(3));
 });
+
+test("a dropped table that others refer to comes back with their rows, by the steps that the command names", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["numbers of their own"]}`);
+  shop.order("ann", "pen");
+  shop.remember();
+  shop.db.exec("drop table orders");
+  await expect(shop.undo()).rejects.toThrow("Run this with --table orders first");
+  await shop.undo({ table: "orders" });
+  await shop.undo();
+  expect(shop.orders).toEqual(["ann: pen"]);
+  shop.db.exec("drop table lines; drop table orders");
+  await shop.undo();
+  expect(shop.orders).toEqual(["ann: pen"]);
+});
+
+test("the values of a dropped column come back by the steps that the command names", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["numbers of their own"]}`);
+  shop.order("ann", "pen");
+  shop.remember();
+  shop.db.exec("alter table lines drop column product");
+  await shop.undo();
+  expect(shop.printed).toContain("add it again, and run this with --changed lines.product.");
+  shop.db.exec("alter table lines add column product");
+  await shop.undo({ changed: "lines.product" });
+  expect(shop.orders).toEqual(["ann: pen"]);
+});

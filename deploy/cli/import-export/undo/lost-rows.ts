@@ -101,8 +101,12 @@ export function pastTable(db: DatabaseSync, name: string): string {
  */
 export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withChanges: boolean): number {
   let back = 0;
-  for (const { table, isDropped, columns, isWrong = "true" } of lost) {
-    const others = isDropped ? createAgain(db, table) : [];
+  // First all of them, because they may refer to one another.
+  const created = new Map(
+    lost.flatMap(({ table, isDropped }) => (isDropped ? [[table, createAgain(db, table)] as const] : [])),
+  );
+  for (const { table, columns, isWrong = "true" } of lost) {
+    const others = created.get(table) ?? [];
     const shape = shapeOf(db, table);
     const names = (shape.isNumbered ? shape.columns : [...new Set([...shape.key, ...shape.columns])])
       .map(quoteName)

@@ -23,6 +23,7 @@ import { plainTable } from "../../terminal/plain-table.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
 import { ALL_COLUMNS, columnQuestion, onlyColumns, tablesWith } from "./changed-columns.ts";
+import { droppedColumnTexts, requireParents } from "./dropped-parts.ts";
 import { findTriggerWrites } from "./insert-triggers.ts";
 import {
   findLostRows,
@@ -209,9 +210,10 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
   const first = compare();
   const { reused } = first;
   let [lost, { numbers }] = [chosen(first.lost), first];
+  requireParents(db, lost);
   const questions = questionsAbout(first);
   db.exec("rollback");
-  if (!json) context.print([textOf(lost), ...reused.map(reusedText)].join("\n"));
+  if (!json) context.print([textOf(lost), ...reused.map(reusedText), ...droppedColumnTexts(db, wanted)].join("\n"));
   requireAnswers(questions);
   const isWanted =
     reused.length > 0 ||
