@@ -117,10 +117,13 @@ function checkData({ hosts, vault }: Draft, values: ConfigValues): void {
 }
 
 /** As `checkData`, by name. Each host also follows links when it starts. */
-function checkServerData({ pools, hosts, vault }: Draft, values: ConfigValues): void {
+function checkServerData({ pools, hosts, vault, backup }: Draft, values: ConfigValues): void {
   const members = vault.members.map(({ folder }) => folder);
   for (const [at, { data: server }] of pools.entries()) {
     if (server === null) continue;
+    const inside = backup.findIndex(({ to }) => `${to}/`.startsWith(`${server}/`));
+    const outside = `a place outside ${server}, or each backup would contain the ones before it`;
+    if (inside !== -1) throw values.conflict("backup[].to", [inside], backup[inside]?.to ?? "", outside);
     for (const { data, vault: mount } of hosts) {
       const vaults = [...members, vault.directory, mount ?? vault.directory].filter(isFolder);
       const overlap = serverOverlap(server, { data, vaults });

@@ -313,6 +313,13 @@ const CASES: Readonly<Record<string, Case>> = {
     found: "/mnt/v/a",
     accepted: "outside the vault /mnt/v",
   },
+  "a backup inside the folder of a server": {
+    text: add("pools: [{ id: main, run: ./server, data: /srv/shop }]\nbackup: [{ to: /srv/shop/backups }]"),
+    line: 10,
+    key: "backup[0].to",
+    found: "/srv/shop/backups",
+    accepted: "outside /srv/shop",
+  },
   "a pool with an application and a server": {
     text: add("pools: [{ id: main, app: ./app.ts, run: ./server, data: /srv/shop }]"),
     line: 9,
