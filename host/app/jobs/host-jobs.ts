@@ -114,8 +114,8 @@ export class HostJobs {
       clock,
       signal,
       killAfter: () => undefined,
-      onFailure: ({ id: job, token: attempt }, error) =>
-        log.warn({ job, attempt, reason: failureText(error) }, "a job failed"),
+      onFailure: ({ id: job, name, token: attempt }, error) =>
+        log.warn({ job, attempt, reason: `${name}: ${failureText(error)}` }, "a job failed"),
     });
     await runner.run();
   }
