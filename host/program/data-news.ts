@@ -18,7 +18,7 @@ export function keptData(file: string, moved: string | null): string {
     moved === null
       ? `somebody has written to ${file} while the program used it`
       : `somebody has moved another file over ${file} while a request used it. The program has written to that file, which is in ${moved} now`;
-  return `${what}. The pool has put its own data back, with every acknowledged write. To restore a backup, run \`sqlite3 ${file} ".restore BACKUP"\`${moved === null ? OWN_COPY : ""}`;
+  return `${what}. The pool has put its own data back, with every acknowledged write. To restore a backup, run \`sqlite3 -readonly BACKUP ".backup ${file}"\`${moved === null ? OWN_COPY : ""}`;
 }
 
 /** @param names the former and the present name of each database that somebody has renamed while the program used it. */

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { DatabaseSync } from "node:sqlite";
+import { backup, DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
 import { until } from "../until.ts";
 import { Nodes, type ClusterShape } from "./nodes.ts";
@@ -125,4 +125,16 @@ test("a server deletes a table of its own database: its request is shown with th
     [],
   ]);
   await expectKept(nodes, text);
+});
+
+test("a person restores an empty database into that of a server: it is shown as a deletion", async () => {
+  const nodes = await start({ extra: 'pools: [{ id: main, run: "exec node $DATA/../server.cjs", data: ./shop }]' });
+  writeFileSync(join(nodes.folder, "server.cjs"), SERVER);
+  mkdirSync(join(nodes.folder, "shop"));
+  nodes.startAll();
+  await nodes.served();
+  await order(nodes, ORDERS, (number) => ({ body: `customer ${number}`.repeat(20) }));
+  using empty = new DatabaseSync(join(nodes.folder, "mistyped.db"));
+  await backup(empty, join(nodes.folder, "shop", "shop.db"));
+  await until(async () => (await largeIn(nodes)).some((text) => /deleted [\d,]+ KiB of shop\.db/.test(text)));
 });

@@ -26,6 +26,8 @@ const CLOSER_BYTES = 2 * 1024 * 1024;
 /** Fewer deleted rows say less than the changed bytes. */
 const FEW_ROWS = 20;
 
+const PAGE_COUNT_AT = 28;
+
 const numbers = new Intl.NumberFormat("en-US");
 
 export class ChangeExtent {
@@ -70,6 +72,10 @@ function extentOf({ path, pageBytes, pages, count }: MeasuredFile, db: Db): Exte
   const old = before(1);
   // The pool has never had it, so nobody has changed it.
   if (old === null) return { ...changed, size: 0 };
+  // A database into which somebody has restored an empty one has few changed pages, and no free ones.
+  const cut = first === undefined || pagesIn(first) >= pagesIn(old) ? 0 : usedPagesIn(old) - usedPagesIn(first);
+  if (2 * cut >= usedPagesIn(old))
+    return { size: Math.max(cut, count), what: `deleted ${sizeText(cut * pageBytes)} of ${path}` };
   const freed = first === undefined ? 0 : Math.max(0, freePagesIn(first) - freePagesIn(old));
   if (freed === 0 && count < FEW_PAGES) return changed;
   const isWhole = pages.size === count;
@@ -79,5 +85,9 @@ function extentOf({ path, pageBytes, pages, count }: MeasuredFile, db: Db): Exte
     ? { size: Math.max(freed, count), what: `deleted ${sizeText(freed * pageBytes)} of ${path}` }
     : changed;
 }
+
+/** For the first page of a database. */
+const pagesIn = (first: Uint8Array): number => new DataView(first.buffer, first.byteOffset).getUint32(PAGE_COUNT_AT);
+const usedPagesIn = (first: Uint8Array): number => Math.max(1, pagesIn(first) - freePagesIn(first));
 
 const sizeText = (bytes: number): string => `${numbers.format(Math.ceil(bytes / 1024))} KiB`;
