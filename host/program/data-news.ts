@@ -7,7 +7,7 @@ import type { PoolAccess } from "../commit/pool-access.ts";
 import { isDatabase } from "./data/folder-files.ts";
 
 const OWN_COPY =
-  ". If the program itself writes a copy there, put the word backup into its name. If it restores one, let it use the backup API of SQLite";
+  ". If the program itself writes a copy there, put the word backup into its name, and close it well before it is overwritten. If it restores one, let it use the backup API of SQLite";
 
 /**
  * @param file a database that the program had open.

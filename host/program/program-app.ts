@@ -154,11 +154,11 @@ class ProgramAnswers {
     let { body } = begun;
     const status = response.statusCode ?? 502;
     const headers = endToEnd(response.headers);
-    // Otherwise it may have read a mixture of two databases.
-    await ready().catch(() => {
-      throw new Unanswered();
-    });
     for (;;) {
+      // Otherwise it may have read a mixture of two databases, or written to one that the host has released.
+      await ready().catch(() => {
+        throw new Unanswered();
+      });
       await gate.flushed();
       await isPrimary;
       if (body !== null) return sendWhole(reply, { status, headers, body });
@@ -169,7 +169,7 @@ class ProgramAnswers {
     reply.raw.writeHead(status, headers);
     reply.raw.once("close", () => response.destroy());
     reply.raw.flushHeaders();
-    const passed = passOn(response, reply.raw, gate);
+    const passed = passOn(response, reply.raw, { gate, ready });
     // Nobody waits for the end of an endless answer.
     if (!isEventStream(response)) await passed;
     return reply;
@@ -275,6 +275,7 @@ class ProgramAnswers {
     let isOver = false;
     try {
       for await (const piece of upstream) {
+        await program.ready();
         await program.gate.flushed();
         client.write(piece as Buffer);
       }
@@ -332,9 +333,14 @@ function sendWhole(reply: FastifyReply, { status, headers, body }: WholeAnswer):
 }
 
 /** Passes each piece on as soon as what the program has written before is published. */
-async function passOn(response: IncomingMessage, client: ServerResponse, gate: RunningProgram["gate"]): Promise<void> {
+async function passOn(
+  response: IncomingMessage,
+  client: ServerResponse,
+  { gate, ready }: Pick<RunningProgram, "gate" | "ready">,
+): Promise<void> {
   try {
     for await (const piece of response) {
+      await ready();
       await gate.flushed();
       if (!client.write(piece)) await new Promise((resolve) => client.once("drain", resolve).once("close", resolve));
     }

@@ -328,7 +328,7 @@ export class ProgramRunner implements PrimaryTask {
       const { ended } = program;
       const ends = (): Promise<boolean> => endsSoon(program, broken.resolve, clock);
       void this.#starts.remember(startMs ?? this.#health.answered(), health);
-      const ready = async (): Promise<void> => (folder.replaced.length > 0 ? await scan() : undefined);
+      const ready = async (): Promise<void> => (folder.needsScan ? await scan() : undefined);
       const misplaced = new MisplacedData({ program, folder, health, ownFolder: this.#options.folder });
       this.#program = { port: program.port, gate, ready, scan, ends, noted: health.noted, misplaced, requests };
       this.#awaited?.resolve(this.#program);

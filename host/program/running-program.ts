@@ -8,7 +8,7 @@ import type { StoredAnswer } from "./tables/stored-answers.ts";
 export interface RunningProgram {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
-  /** Call it just before the program gets a request. Rejects if it has to start anew first, with another database. */
+  /** Call it just before the program gets a request, and before a client gets what it says. Rejects if it has to start anew first, with another database. */
   readonly ready: () => Promise<void>;
   /** Finds changes of other files, and new databases. Call it when a request that may write has its answer. */
   readonly scan: () => Promise<void>;

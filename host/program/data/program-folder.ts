@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { beginsWith, filesBelow, MAGIC, readFile, stateOf, type ChangedFile, type FileState } from "./folder-files.ts";
 import { changedDatabase, type Database } from "./changed-database.ts";
 import { movedDatabases, refuseLink } from "./moved-databases.ts";
-import { UnopenedLogs } from "./unopened-logs.ts";
+import { ReleasedCopies } from "./released-copies.ts";
 import { isDamaged, isLocked, isProtected, isSame, WriteAheadLog } from "./write-ahead-log.ts";
 import { linkOf } from "../../../shared/local-files.ts";
 
@@ -58,7 +58,7 @@ export class ProgramFolder {
   readonly #renamed = new Map<string, string>();
   #hasBegun = false;
   readonly #mayBePlain: (name: string) => boolean;
-  readonly #unopened: UnopenedLogs;
+  readonly #released: ReleasedCopies;
 
   /**
    * @param known names of the files that the pool has, if it has other ones than the folder.
@@ -66,7 +66,7 @@ export class ProgramFolder {
    */
   constructor(path: string, isPublished: boolean, known: readonly string[] = [], plain: readonly string[] = []) {
     this.path = path;
-    this.#unopened = new UnopenedLogs(path);
+    this.#released = new ReleasedCopies(path);
     this.#known = new Set(known);
     this.isPublished = isPublished;
     // An upload may only look like a database. The pool has taken it before, so it must not keep the program from starting.
@@ -148,7 +148,7 @@ export class ProgramFolder {
       }
       if (known !== undefined && this.#isMixed(name, known)) continue;
       if (known !== undefined) this.#forget(name, known);
-      const seen = this.#files.get(name) === state.text ? this.#unopened.look(name, names) : "changed";
+      const seen = this.#files.get(name) === state.text ? this.#released.look(name) : "changed";
       const isOther = name.endsWith("/") || linkOf(file) !== null || seen === "same" || !beginsWith(file, MAGIC);
       const isNew = known === undefined && this.#mayBePlain(name);
       const opened = isOther ? "other" : seen === "closing" ? "locked" : this.#open(name, state, isNew);
@@ -170,6 +170,7 @@ export class ProgramFolder {
     else for (const [name, database] of gone) this.#forgetGone(name, database);
     this.#lost = lost;
     this.#files = files;
+    this.#released.keep(files);
     this.#checkDatabases();
     return locked;
   }
@@ -213,6 +214,11 @@ export class ProgramFolder {
   /** Whether somebody has changed data that the program uses, so that it has to start anew. */
   get isDisturbed(): boolean {
     return this.isGone || this.lost !== null || this.overwritten !== null || this.replaced.length > 0;
+  }
+
+  /** Whether `mark` says too little until the next `scan`. */
+  get needsScan(): boolean {
+    return this.replaced.length > 0 || this.#released.haveChanged(this.#files);
   }
 
   /** Databases whose names other files have. Until `scan` has seen them, no request may reach the program. */
@@ -346,9 +352,10 @@ export class ProgramFolder {
   /** Closes a database if the pool has it as it is. It then counts as any other file until it changes. Call it between records. */
   release(name: string): void {
     const { log, published = null } = this.#databases.get(name) ?? {};
-    const state = published === null ? null : (log?.release(published) ?? null);
+    const state = published === null || this.#released.isFull ? null : (log?.release(published) ?? null);
     if (state === null) return;
     this.#databases.delete(name);
+    this.#released.add(name);
     this.#files = new Map(this.#files).set(name, state);
     this.#published = new Map(this.#published).set(name, state);
   }

@@ -313,11 +313,12 @@ const placeOf = (frames: number, pageBytes: number): number =>
 
 /** For a database that this host does not have open: closing its index would release the locks. */
 export function hasCommits(path: string): boolean {
+  const logBytes = statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0;
+  if (logBytes === 0) return false;
   const header = Buffer.alloc(INDEX_HEADER_BYTES);
   const bytes = withFile(`${path}-shm`, (index) => readSync(index, header, 0, header.length, 0));
-  if (bytes === header.length) return header.readUInt32LE(16) > 0;
   // With `locking_mode=exclusive` a log has no index.
-  return (statSync(`${path}-wal`, { throwIfNoEntry: false })?.size ?? 0) > 0;
+  return bytes !== header.length || header.readUInt32LE(16) > 0;
 }
 
 /** Whether the program has locked the database, so that this host has to try again. */

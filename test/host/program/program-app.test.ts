@@ -34,6 +34,7 @@ test.each([
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   const program = {
     port: (server.address() as AddressInfo).port,
+    ready: async () => undefined,
     // The last message waits for its record.
     gate: { flushed: () => new Promise<void>((resolve) => setTimeout(resolve, 20)) },
   };

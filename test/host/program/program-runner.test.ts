@@ -748,6 +748,28 @@ describe.runIf(process.platform === "linux")("a copy that the server makes of it
     expect(notices).toEqual([]);
   });
 
+  test.each([
+    ["and closes it", "used.close()"],
+    ["and keeps it open", "globalThis.used = used"],
+  ])("is in the pool before the answer if a GET writes to it %s", async (_, then) => {
+    const writes = `if (request.url === "/count") {
+      const used = new DatabaseSync(copy);
+      used.exec("insert into t values (2)");
+      ${then};
+      return response.end();
+    }
+    if (request.method === "POST")`;
+    runner = start(copier("copy.db", "await backup(db, copy)").replace('if (request.method === "POST")', writes));
+    access.become("primary");
+    await ask("POST");
+    const program = await runner.running;
+    await fetch(`http://127.0.0.1:${program?.port}/count`);
+    await program?.ready();
+    await program?.gate.flushed();
+    await serveAgain();
+    expect(await ask("GET")).toBe("2");
+  });
+
   test("is named if it changes as often as a database in use", async () => {
     runner = start(copier("copy.db", OVERWRITES));
     access.become("primary");
