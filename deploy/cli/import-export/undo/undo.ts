@@ -305,7 +305,8 @@ function resultText(
 }
 
 function textOf(lost: readonly LostRows[]): string {
-  if (lost.length === 0) return `nothing was deleted or changed of what was there at that time\n${LATER}`;
+  if (lost.length === 0)
+    return `nothing was deleted or changed of what was there at that time\nOnly rows were compared: hotspare restore --at has deleted files.\n${LATER}`;
   const rows = lost.map(({ table, deleted, changed, isDropped }) => [
     table,
     deleted,
