@@ -81,5 +81,5 @@ const attached = (pool: PoolId | undefined): HotspareError =>
 
 const othersIn = (name: VaultName): HotspareError =>
   new HotspareError("HS_USAGE", {
-    reason: `the new vault has its own decisions (${name}). Copy to a vault that \`hotspare init\` has just created`,
+    reason: `the new vault has its own decisions (${name}). Copy to a vault that \`hotspare init\` has just created: empty it, take vault.id out of the file, and run that again`,
   });
