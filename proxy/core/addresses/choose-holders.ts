@@ -119,7 +119,10 @@ function mayKeep(holder: Member, address: string, members: readonly Member[]): b
 function successors(members: readonly Member[], address: string, holder: Member | undefined): readonly Member[] {
   const able = members.filter((member) => member !== holder && mayTake(member, address));
   const routed = able.filter(({ fitness }) => fitness.routed);
-  return routed.length > 0 ? routed : able;
+  if (able.length > 0) return routed.length > 0 ? routed : able;
+  // Nobody has a host. A proxy that lets requests wait is better than one that closes its port.
+  const isClosing = holder !== undefined && holder.fitness.leaving && !holder.fitness.ready;
+  return isClosing ? members.filter((member) => mayHold(member, address)) : [];
 }
 
 function leastLoaded(members: readonly Member[], holders: Holders): Member | undefined {

@@ -42,6 +42,19 @@ describe("the holder of a floating address", () => {
     expect(world.layout()).toEqual([[SECOND]]);
   });
 
+  it.each([
+    ["is another one without a host, if one stops that has none either", false, SECOND],
+    ["stays one that leaves, while only that one has a host", true, FIRST],
+  ])("%s", (_, hasHost, holder) => {
+    const world = settled();
+    for (const each of world.ids) world.change(each, { ready: false, routed: false });
+    world.change(FIRST, { ready: hasHost, routed: hasHost });
+    world.run(CALM_MS);
+    world.change(FIRST, { leaving: true });
+    world.run(NOTICED_MS);
+    expect(world.layout()).toEqual([[holder]]);
+  });
+
   it("is the proxy that announces it first, if two take it over at the same time", () => {
     const address = "10.0.0.100";
     const rules = { self: FIRST, proxies: [FIRST, SECOND, THIRD], addresses: [address] };
