@@ -40,6 +40,8 @@ export class ClosedDatabases {
       if (published === null) continue;
       const isCopy = OF_COPY.test(name) && this.#options.folder.databases.size > 1;
       if ((!isCopy && !log.canComplete(published)) || !this.#isClosed(name, log)) continue;
+      // After a commit during a record the host holds the log at an older commit, and SQLite would move nothing newer.
+      log.published(published);
       if (isCopy && !log.file.isOverwritten && this.#hasOriginal(log)) this.#release(name);
       else if (log.canComplete(published)) log.empty(published);
     }

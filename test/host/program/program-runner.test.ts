@@ -54,8 +54,9 @@ const OPENER = `require("node:http").createServer((request, response) => {
     const db = new (require("node:sqlite").DatabaseSync)(process.env.DATA + "/app.db", { timeout: 5000 });
     db.exec("create table if not exists t (a)");
     if (request.method === "POST") db.exec("insert into t values (1)");
-    response.end(String(db.prepare("select count(*) as n from t").get().n));
+    const { n } = db.prepare("select count(*) as n from t").get();
     db.close();
+    response.end(String(n));
   }).listen(process.env.PORT)`;
 /** Each `POST` adds a row, copies the database to a fixed name, and answers with the rows that the file of the copy has. */
 const copier = (name: string, copies: string): string => `const { DatabaseSync, backup } = require("node:sqlite");

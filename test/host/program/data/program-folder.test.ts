@@ -22,6 +22,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { ClosedDatabases } from "../../../../host/program/data/closed-databases.ts";
 import { ProgramFolder } from "../../../../host/program/data/program-folder.ts";
 import {
   completeVersion,
@@ -33,6 +34,7 @@ import { PublishedFolder } from "../../../../host/program/data/published-folder.
 import { deletePortion, replaceBlocks, replacedBlocks } from "../../../../host/program/tables/replaced-blocks.ts";
 import { WriteAheadLog } from "../../../../host/program/data/write-ahead-log.ts";
 import { lsn } from "../../../../shared/position.ts";
+import { systemClock } from "../../../../shared/system-clock.ts";
 import type { Db } from "../../../../host/store/sqlite/db.ts";
 import { NO_LARGE_FILES } from "../no-large-files.ts";
 
@@ -468,4 +470,17 @@ test("files that somebody deletes together with a database in use stay in the po
   rmSync(data, { recursive: true });
   expect(() => folder.scan()).toThrow("somebody has deleted the folder");
   mkdirSync(data);
+});
+
+test("the file of a closed database has each published row, also if the program wrote during the record before", () => {
+  const program = open();
+  const insert = (): void => program.exec("insert into t values (1)");
+  program.exec("create table t (a)");
+  publish(insert);
+  insert();
+  publish();
+  new ClosedDatabases({ folder, isOpen: () => false, onFrequent: () => undefined, clock: systemClock }).complete();
+  // Another process, because closing the file here would release the locks of the host.
+  execFileSync("cp", [join(data, "app.db"), join(root, "sent.db")]);
+  expect(open("../sent.db").prepare("select count(*) as n from t").get()).toEqual({ n: 2 });
 });
