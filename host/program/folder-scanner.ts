@@ -2,11 +2,15 @@
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
+import type { RunningProgram } from "./running-program.ts";
+import { TouchedFiles } from "./touched-files.ts";
 
 export interface FolderScannerOptions {
   readonly clock: Clock;
   readonly health: ProgramHealth;
   readonly signal: AbortSignal;
+  /** Called before the caller learns of it. */
+  readonly onError: (error: unknown) => void;
 }
 
 const LOOK_MS = 50;
@@ -16,15 +20,20 @@ const LATE_MS = 2000;
 
 export function folderScanner(
   folder: ProgramFolder,
-  { clock, health, signal }: FolderScannerOptions,
-): () => Promise<void> {
+  { clock, health, signal, onError }: FolderScannerOptions,
+): Pick<RunningProgram, "ready" | "scan" | "scanTouched"> {
+  const touched = new TouchedFiles(folder);
+  signal.addEventListener("abort", () => touched.close(), { once: true });
+  if (signal.aborted) touched.close();
   /** Waits while more and more files vanish, for the folder itself may follow them. */
   const scan = async (): Promise<string | null> => {
     const untilMs = clock.monotonicMs() + LATE_MS;
     let locked = folder.scan(true);
     for (; folder.isVanishing && clock.monotonicMs() < untilMs; locked = folder.scan(true))
       await sleep(clock, LOOK_MS, signal);
-    return folder.isVanishing ? folder.scan() : locked;
+    if (folder.isVanishing) locked = folder.scan();
+    if (locked === null && folder.lost === null) touched.scanned();
+    return locked;
   };
   const look = async (): Promise<void> => {
     const beganMs = clock.monotonicMs();
@@ -44,9 +53,17 @@ export function folderScanner(
     }
   };
   let waiting: Promise<void> | null = null;
-  return async () => {
+  const scanOnce = async (): Promise<void> => {
     // A caller that waits for a lock looks again later, and so finds the changes of this caller, too.
     waiting ??= look().finally(() => (waiting = null));
-    await waiting;
+    await waiting.catch((error: unknown) => {
+      onError(error);
+      throw error;
+    });
+  };
+  return {
+    scan: scanOnce,
+    ready: async () => (folder.needsScan ? await scanOnce() : undefined),
+    scanTouched: async () => ((await touched.any()) || folder.needsScan ? await scanOnce() : undefined),
   };
 }

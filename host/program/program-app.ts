@@ -130,7 +130,7 @@ class ProgramAnswers {
 
   /** Passes each piece of the answer on as soon as what the program has written before is published. */
   async #read(
-    { port, gate, ready, ends }: RunningProgram,
+    { port, gate, ready, scanTouched, ends }: RunningProgram,
     { request, body: sent }: Received,
     reply: FastifyReply,
   ): Promise<unknown> {
@@ -155,8 +155,8 @@ class ProgramAnswers {
     const status = response.statusCode ?? 502;
     const headers = endToEnd(response.headers);
     for (;;) {
-      // Otherwise it may have read a mixture of two databases, or written to one that the host has released.
-      await ready().catch(() => {
+      // Otherwise it may have read a mixture of two databases, or written to a file of which no mark knows.
+      await scanTouched().catch(() => {
         throw new Unanswered();
       });
       await gate.flushed();
@@ -169,7 +169,7 @@ class ProgramAnswers {
     reply.raw.writeHead(status, headers);
     reply.raw.once("close", () => response.destroy());
     reply.raw.flushHeaders();
-    const passed = passOn(response, reply.raw, { gate, ready });
+    const passed = passOn(response, reply.raw, { gate, scanTouched });
     // Nobody waits for the end of an endless answer.
     if (!isEventStream(response)) await passed;
     return reply;
@@ -275,7 +275,7 @@ class ProgramAnswers {
     let isOver = false;
     try {
       for await (const piece of upstream) {
-        await program.ready();
+        await program.scanTouched();
         await program.gate.flushed();
         client.write(piece as Buffer);
       }
@@ -336,11 +336,11 @@ function sendWhole(reply: FastifyReply, { status, headers, body }: WholeAnswer):
 async function passOn(
   response: IncomingMessage,
   client: ServerResponse,
-  { gate, ready }: Pick<RunningProgram, "gate" | "ready">,
+  { gate, scanTouched }: Pick<RunningProgram, "gate" | "scanTouched">,
 ): Promise<void> {
   try {
     for await (const piece of response) {
-      await ready();
+      await scanTouched();
       await gate.flushed();
       if (!client.write(piece)) await new Promise((resolve) => client.once("drain", resolve).once("close", resolve));
     }

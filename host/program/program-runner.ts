@@ -314,9 +314,10 @@ export class ProgramRunner implements PrimaryTask {
       void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
       void replaced.delete();
       void this.#starts.remember(null, health);
-      const look = folderScanner(folder, { clock, health: this.#health, signal: over.signal });
       // At once: a request that is sent again must find the next program.
-      const scan = (): Promise<void> => look().catch((error: unknown) => (broken.reject(error), Promise.reject(error)));
+      const onError = broken.reject;
+      const scanner = folderScanner(folder, { clock, health: this.#health, signal: over.signal, onError });
+      const { scan } = scanner;
       if (startMs === null) await this.#ready(program, health);
       hasAnswered = true;
       const requests = new Set<Promise<unknown>>();
@@ -328,9 +329,8 @@ export class ProgramRunner implements PrimaryTask {
       const { ended } = program;
       const ends = (): Promise<boolean> => endsSoon(program, broken.resolve, clock);
       void this.#starts.remember(startMs ?? this.#health.answered(), health);
-      const ready = async (): Promise<void> => (folder.needsScan ? await scan() : undefined);
       const misplaced = new MisplacedData({ program, folder, health, ownFolder: this.#options.folder });
-      this.#program = { port: program.port, gate, ready, scan, ends, noted: health.noted, misplaced, requests };
+      this.#program = { ...scanner, port: program.port, gate, ends, noted: health.noted, misplaced, requests };
       this.#awaited?.resolve(this.#program);
       return await Promise.race([
         ended,

@@ -8,10 +8,12 @@ import type { StoredAnswer } from "./tables/stored-answers.ts";
 export interface RunningProgram {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
-  /** Call it just before the program gets a request, and before a client gets what it says. Rejects if it has to start anew first, with another database. */
+  /** Call it just before the program gets a request. Rejects if it has to start anew first, with another database. */
   readonly ready: () => Promise<void>;
   /** Finds changes of other files, and new databases. Call it when a request that may write has its answer. */
   readonly scan: () => Promise<void>;
+  /** Like `ready`, and scans if the program has changed a file. Call it before a client gets anything else that the program says. */
+  readonly scanTouched: () => Promise<void>;
   /** Whether the program ends. A broken connection may be the first sign of that. */
   readonly ends: () => Promise<boolean>;
   /** Notes the answer to a request that may write: whether the data of the program has changed meanwhile. */

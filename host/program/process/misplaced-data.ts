@@ -35,7 +35,7 @@ const LOG = /-(wal|journal|shm)$/;
 /** Files that say of a folder that a cluster keeps its own data there. */
 const OF_CLUSTER: ReadonlySet<string> = new Set([OF_HOST, "cluster.json", "backup.json"]);
 /** What a server writes for itself, and what the nodes of a cluster write beside its configuration. */
-const WORTHLESS =
+export const WORTHLESS =
   /^hotspare\.yaml$|(?:~|\.(?:log|out|pid|lock|sock|tmp|temp|swp|pyc|map|tsbuildinfo|events)(?:\.\d+|\.old)?)$/i;
 const UPLOAD = /^(?:multipart\/form-data|image\/|audio\/|video\/|application\/(?:octet-stream|pdf|zip))/i;
 /** Looking for other files reads the working folder, so it happens at most so often. */

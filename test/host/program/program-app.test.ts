@@ -35,6 +35,7 @@ test.each([
   const program = {
     port: (server.address() as AddressInfo).port,
     ready: async () => undefined,
+    scanTouched: async () => undefined,
     // The last message waits for its record.
     gate: { flushed: () => new Promise<void>((resolve) => setTimeout(resolve, 20)) },
   };
@@ -75,6 +76,7 @@ test.each([
     port: programPort,
     gate: { admit: async () => ({ isNamed: false }), flushed: async () => undefined },
     ready: async () => undefined,
+    scanTouched: async () => undefined,
     ends: async () => true,
     misplaced: { begins: () => null },
     requests: new Set(),
@@ -93,4 +95,31 @@ test.each([
   expect(answer === null ? "no answer" : ((await answer.json()) as { code: string }).code).toBe(seen);
   await app.close();
   server.close();
+});
+
+test("the answer to a GET waits for a record of the files that it has written", async () => {
+  const steps: string[] = [];
+  const server = createServer((socket) =>
+    socket.once("data", () => socket.end("HTTP/1.1 204 No Content\r\n\r\n", () => steps.push("written"))),
+  );
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const program = {
+    port: (server.address() as AddressInfo).port,
+    gate: { flushed: async () => void steps.push("published") },
+    ready: async () => undefined,
+    scanTouched: async () => void steps.push("scanned"),
+    requests: new Set(),
+  };
+  const app = fastify();
+  const { register } = programApp({
+    runner: () => ({ running: Promise.resolve(program), isRunning: true }) as never,
+    keepMs: { clientMs: 1, proxyMs: 1 },
+    clock,
+  });
+  const pool = { id: parsePoolId("main"), read: async () => null } as never;
+  await register(app, { pool, settings: () => ({}) as never, clock });
+  steps.push(String((await app.inject("/count")).statusCode));
+  await app.close();
+  server.close();
+  expect(steps).toEqual(["written", "scanned", "published", "204"]);
 });

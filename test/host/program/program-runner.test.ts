@@ -765,7 +765,7 @@ describe.runIf(process.platform === "linux")("a copy that the server makes of it
     await ask("POST");
     const program = await runner.running;
     await fetch(`http://127.0.0.1:${program?.port}/count`);
-    await program?.ready();
+    await program?.scanTouched();
     await program?.gate.flushed();
     await serveAgain();
     expect(await ask("GET")).toBe("2");

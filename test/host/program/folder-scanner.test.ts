@@ -1,0 +1,81 @@
+/** What a program writes to ordinary files during a `GET` is in the mark before its answer leaves. */
+import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
+import { folderScanner } from "../../../host/program/folder-scanner.ts";
+import type { ProgramHealth } from "../../../host/program/process/program-health.ts";
+import { systemClock } from "../../../shared/system-clock.ts";
+
+describe.runIf(process.platform === "linux")("before the answer to a GET", () => {
+  let root: string;
+  let folder: ProgramFolder;
+  let over: AbortController;
+  let scanTouched: () => Promise<void>;
+  const at = (name: string): string => join(root, "data", name);
+
+  beforeEach(async () => {
+    root = mkdtempSync(join(tmpdir(), "hs-scanner-"));
+    mkdirSync(at("sessions"), { recursive: true });
+    writeFileSync(at("sessions/anna"), "1");
+    folder = new ProgramFolder(at(""), true);
+    over = new AbortController();
+    const options = { clock: systemClock, health: {} as ProgramHealth, signal: over.signal, onError: () => undefined };
+    ({ scanTouched } = folderScanner(folder, options));
+    await rest();
+  });
+  afterEach(() => {
+    over.abort();
+    folder.close();
+    rmSync(root, { recursive: true });
+  });
+
+  /** A new watch causes one more scan. */
+  async function rest(): Promise<void> {
+    for (let turn = 0; turn < 3; turn += 1) await scanTouched();
+  }
+
+  async function isSeen(change: () => void): Promise<boolean> {
+    const before = folder.mark;
+    change();
+    await scanTouched();
+    return folder.mark !== before;
+  }
+
+  test.each<[string, () => void]>([
+    ["a changed file", () => appendFileSync(at("sessions/anna"), "2")],
+    ["a new file", () => writeFileSync(at("counter"), "1")],
+    ["a deleted file", () => rmSync(at("sessions/anna"))],
+    ["a new database", () => new DatabaseSync(at("new.db")).exec("create table t (a)")],
+  ])("the host finds %s", async (_, change) => {
+    expect(await isSeen(change)).toBe(true);
+  });
+
+  test.each<[string, () => void]>([
+    ["is new", () => undefined],
+    ["was deleted and made again", () => rmSync(at("sessions"), { recursive: true })],
+    ["has the name of one that was moved away", () => renameSync(at("sessions"), at("old"))],
+    ["is in a new version of the whole folder", () => renameSync(at(""), join(root, "old"))],
+  ])("the host finds a change in a folder that %s", async (_, before) => {
+    before();
+    mkdirSync(at("sessions/a/b"), { recursive: true });
+    const names = ["sessions/anna", "sessions/a/b/carl"];
+    for (const name of names) writeFileSync(at(name), "new");
+    await rest();
+    for (const name of names) expect(await isSeen(() => appendFileSync(at(name), "2"))).toBe(true);
+  });
+
+  test("the host does not look at all files for a log, or for a database that it has open", async () => {
+    const program = new DatabaseSync(at("app.db"));
+    program.exec("create table t (a)");
+    await rest();
+    const scan = vi.spyOn(folder, "scan");
+    program.exec("insert into t values (1)");
+    appendFileSync(at("access.log"), "GET /");
+    await scanTouched();
+    expect(scan).not.toHaveBeenCalled();
+    program.close();
+  });
+});
