@@ -416,3 +416,32 @@ test("the values of a dropped column come back by the steps that the command nam
   await shop.undo({ changed: "lines.product" });
   expect(shop.orders).toEqual(["ann: pen"]);
 });
+
+test("rows without a key come back once, however often the command runs, also after a VACUUM", async () => {
+  const row = fc.record({ value: fc.nat(3), isDeleted: fc.boolean() });
+  await fc.assert(
+    fc.asyncProperty(fc.array(row, { maxLength: 12 }), fc.boolean(), async (rows, isVacuumed) => {
+      const shop = new Shop("create table tags (a, b default 'the same')");
+      for (const { value } of rows) shop.db.prepare("insert into tags (a) values (?)").run(value);
+      const values = (): unknown => shop.db.prepare("select a from tags order by a").all();
+      const before = values();
+      shop.remember();
+      for (const [index, { isDeleted }] of rows.entries())
+        if (isDeleted) shop.db.prepare("delete from tags where rowid = ?").run(index + 1);
+      if (isVacuumed) shop.db.exec("vacuum");
+      for (const choices of [{}, {}, { changed: "all" }]) {
+        await shop.undo(choices);
+        expect(values()).toEqual(before);
+      }
+    }),
+    { seed: 36, numRuns: 25 },
+  );
+});
+
+test("--changed leaves a newer row alone that has only the number of a deleted one without a key", async () => {
+  const shop = new Shop("create table log (at, text); insert into log values (1, 'old')");
+  shop.remember();
+  shop.db.exec("delete from log; insert into log values (2, 'new')");
+  await shop.undo({ changed: "all" });
+  expect(shop.db.prepare("select text from log order by at").all()).toEqual([{ text: "old" }, { text: "new" }]);
+});

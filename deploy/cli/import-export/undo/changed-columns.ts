@@ -6,7 +6,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
 import { safeText } from "../../terminal/safe-text.ts";
-import { count, countChanged, differs, sameKey, shapeOf, tablesOf, type LostRows, type Shape } from "./lost-rows.ts";
+import { count, countChanged, differs, isOneRow, shapeOf, tablesOf, type LostRows, type Shape } from "./lost-rows.ts";
 
 export const ALL_COLUMNS = "all";
 
@@ -69,7 +69,7 @@ export function onlyColumns(
  */
 function hasWrongValue(db: DatabaseSync, shape: Shape, column: string): string | null {
   const [table, value] = [quoteName(shape.name), `m.${quoteName(column)}`];
-  const changed = `from past.${table} p join main.${table} m on ${sameKey(shape)} where ${differs({ columns: [column] })}`;
+  const changed = `from past.${table} p join main.${table} m on ${isOneRow(shape)} where ${differs({ columns: [column] })}`;
   const most = db
     .prepare(`select quote(${value}) as text, count(*) as rows ${changed} group by ${value} order by 2 desc limit 1`)
     .get();

@@ -83,8 +83,8 @@ export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null)
 export function countChanged(db: DatabaseSync, shape: Shape, columns: readonly string[], only = "true"): number {
   if (columns.length === 0) return 0;
   const name = quoteName(shape.name);
-  const kept = `select count(*) from past.${name} p join main.${name} m on ${sameKey(shape)}`;
-  return count(db, `${kept} where (${differs({ columns })}) and ${only} and not (${isMissing(shape)})`);
+  const kept = `select count(*) from past.${name} p join main.${name} m on ${isOneRow(shape)}`;
+  return count(db, `${kept} where (${differs({ columns })}) and ${only}`);
 }
 
 /** Returns the name as the earlier state spells it. @throws {HotspareError} HS_USAGE if it has no such table */
@@ -117,7 +117,7 @@ export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withCha
     const values = (columns ?? shape.columns).filter((column) => !shape.key.includes(column));
     if (!withChanges || values.length === 0) continue;
     const set = values.map((column) => `${quoteName(column)} = p.${quoteName(column)}`).join(", ");
-    const changed = `${sameKey(shape)} and (${differs({ columns: values })}) and ${isWrong}`;
+    const changed = `${isOneRow(shape)} and (${differs({ columns: values })}) and ${isWrong}`;
     back += changesOf(
       db,
       `update or ignore main.${quoteName(table)} as m set ${set} from past.${quoteName(table)} p where ${changed}`,
@@ -239,9 +239,33 @@ function hasItsParents(db: DatabaseSync, { name }: Shape): string {
   return replaced.length === 0 ? "true" : replaced.join(" and ");
 }
 
-/** A row without a key is another one if it has its number, and not a single value in common. */
 function isMissing(shape: Shape): string {
+  const isGone = `not exists (select 1 from main.${quoteName(shape.name)} m where ${isOneRow(shape)})`;
+  return shape.isNumbered ? `p.rowid in (${withoutEqual(shape, "past")}) and ${isGone}` : isGone;
+}
+
+/**
+ * In SQL: whether `m` is what has become of `p`, at least if their values differ. A row without a key gets another number when it comes
+ * back, and at a `VACUUM`. So its number counts only if no equal row explains either of the two, and they have a value in common.
+ */
+export function isOneRow(shape: Shape): string {
+  if (!shape.isNumbered) return sameKey(shape);
   const same = shape.columns.map((column) => `m.${quoteName(column)} is p.${quoteName(column)}`).join(" or ");
-  const isSame = shape.isNumbered ? `${sameKey(shape)} and (${same})` : sameKey(shape);
-  return `not exists (select 1 from main.${quoteName(shape.name)} m where ${isSame})`;
+  // The plus keeps SQLite from running through these lists for each row.
+  return `${sameKey(shape)} and (${same}) and +p.rowid in (${withoutEqual(shape, "past")}) and +m.rowid in (${withoutEqual(shape, "main")})`;
+}
+
+/** Returns a query for the numbers of the rows of one state that the other one has less often, or not at all. */
+function withoutEqual(shape: Shape, state: "past" | "main"): string {
+  const table = quoteName(shape.name);
+  const values = shape.columns.map((column, index) => `p.${quoteName(column)} as v${index}`).join(", ");
+  const names = shape.columns.map((_, index) => `v${index}`).join(", ");
+  const moved = (own: string, other: string): string =>
+    `select p.rowid as number, '${own}' as state, ${values} from ${own}.${table} p
+     where not exists (select 1 from ${other}.${table} m where ${sameKey(shape)} and not (${differs(shape)}))`;
+  return `select number from (
+    select number, state, row_number() over (partition by ${names}, state order by number) as nth,
+      sum(state <> '${state}') over (partition by ${names}) as equals
+    from (${moved("past", "main")} union all ${moved("main", "past")})
+  ) where state = '${state}' and nth > equals`;
 }
