@@ -445,3 +445,30 @@ test("--changed leaves a newer row alone that has only the number of a deleted o
   await shop.undo({ changed: "all" });
   expect(shop.db.prepare("select text from log order by at").all()).toEqual([{ text: "old" }, { text: "new" }]);
 });
+
+test.each([
+  ["alter table guest rename column name to full_name", "guest.name=full_name", "select full_name from guest"],
+  ["alter table guest rename column name to Name", "guest.name=Name", "select name from guest"],
+  ["alter table guest rename column id to number", "guest.id=number", "select name from guest where number > 0"],
+  ["alter table guest rename to person", "guest=person", "select name from person"],
+])("after %s undo asks, and the answer that it names brings the values back", async (migration, renamed, select) => {
+  const shop =
+    new Shop(`create table guest (id integer primary key, name); insert into guest (name) values ('ann'), ('bob');
+    create table visit (id integer primary key, guest references guest on delete cascade); insert into visit values (1, 1), (2, 2)`);
+  shop.remember();
+  shop.db.exec(`delete from guest where id = 1; ${migration}`);
+  await expect(shop.undo()).rejects.toThrow(`add --renamed ${renamed}:`);
+  await shop.undo({ renamed });
+  expect(shop.db.prepare(select).all().flatMap(Object.values)).toEqual(["ann", "bob"]);
+  expect(shop.printed).toContain("2 rows are back");
+});
+
+test("--renamed refuses what it cannot find, and with none the rows come back without a dropped column", async () => {
+  const shop = new Shop("create table t (id integer primary key, a); insert into t values (1, 'x')");
+  shop.remember();
+  shop.db.exec("delete from t; alter table t drop column a; alter table t add column b");
+  await expect(shop.undo({ renamed: "t.a" })).rejects.toThrow("It takes table.old=new");
+  await expect(shop.undo({ renamed: "t.a=c" })).rejects.toThrow("t has no column c, only id, b");
+  await shop.undo({ renamed: "none" });
+  expect(shop.db.prepare("select * from t").all()).toEqual([{ id: 1, b: null }]);
+});

@@ -30,7 +30,7 @@ export function droppedColumnTexts(db: DatabaseSync, wanted: readonly string[] |
     .flatMap((table) => missing.all(table).map(({ name }) => `${table}.${String(name)}`))
     .map((column) =>
       safeText(
-        `But the column ${column} is gone, so rows come back without its values. If it was renamed, copy them from hotspare restore --at. Otherwise add it again, and run this with --changed ${column}.`,
+        `But the column ${column} is gone, so rows come back without its values. If it was renamed, add --renamed ${column}=NEW_NAME. Otherwise add it again, and run this with --changed ${column}.`,
       ),
     );
 }

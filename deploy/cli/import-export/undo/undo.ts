@@ -38,6 +38,7 @@ import { printNearby } from "../restore.ts";
 import { restoreState, type StateChoice } from "../restore-state.ts";
 import { PastNumbers } from "./past-numbers.ts";
 import { mergeQuestion, orphanQuestion, reuseQuestion, triggerQuestion } from "./questions.ts";
+import { renameInPast, renameQuestion } from "./renamed-parts.ts";
 import { findOrphans, findReusedKeys, type ReusedKeys } from "./reused-keys.ts";
 import { openApplication } from "./undo-in-application.ts";
 import { openServer, requirePrimaryHere } from "./undo-in-server.ts";
@@ -52,6 +53,7 @@ export interface UndoChoices extends JsonOption, YesOption {
   /** Names of columns; `true`: the person has named none. */
   readonly changed?: true | string;
   readonly merge?: string;
+  readonly renamed?: string;
   readonly renumber?: string;
   readonly sameRows?: string;
   readonly triggers?: "run" | "skip";
@@ -89,6 +91,7 @@ export function undoCommand(command: Command, context: CommandContext): void {
       "in these tables a newer row with the unique value of a deleted one takes its place",
       more,
     )
+    .option("--renamed <names>", "what has another name by now: table.old=new, old=new for a table, or none", more)
     .addOption(
       new Option("--triggers <what>", "whether triggers for new rows run for those that come back").choices([
         "run",
@@ -152,6 +155,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     throw new HotspareError("HS_USAGE", {
       reason: "an application's pool always runs its triggers. Use --triggers run",
     });
+  if (options.renamed !== undefined) renameInPast(db, options.renamed);
   const wanted = options.table === undefined ? null : readNames(options.table);
   const isLeftAlone = (name: string): boolean => leftAlone.includes(name.toLowerCase());
   const refused = wanted?.filter(isLeftAlone) ?? [];
@@ -179,7 +183,9 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     const returning = withReused(lost, reused);
     const replaced = reused.map(({ table }) => table);
     const children = returning.filter(({ deleted }) => deleted > 0).map(({ table }) => table);
+    const refilled = returning.filter((one) => one.isDropped || one.deleted > 0).map(({ table }) => table);
     return [
+      ...(options.renamed === undefined ? renameQuestion(db, refilled) : []),
       ...reuseQuestion(replaced.filter(isOpen)),
       ...orphanQuestion(orphans.filter((table) => isOpen(table) && !replaced.includes(table))),
       ...mergeQuestion(db, [...children, ...orphans], merge),
@@ -306,7 +312,7 @@ function resultText(
 
 function textOf(lost: readonly LostRows[]): string {
   if (lost.length === 0)
-    return `nothing was deleted or changed of what was there at that time\nOnly rows were compared: hotspare restore --at has deleted files.\n${LATER}`;
+    return `nothing was deleted or changed of what was there at that time\nOnly rows were compared. For missing files use hotspare restore --at.\n${LATER}`;
   const rows = lost.map(({ table, deleted, changed, isDropped }) => [
     table,
     deleted,
