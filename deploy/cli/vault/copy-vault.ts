@@ -73,9 +73,10 @@ export async function copyVault(options: CopyVaultOptions): Promise<readonly Tra
   if (from.identity.vaultId === to.identity.vaultId) throw misused("both configurations name the same vault");
   const pools = await listPools(from.vault);
   if (pools.length === 0) throw misused(`${placeLabel(from.directory)} has no pool`);
-  await requireReleased(options, pools);
+  // The new vault comes first, so that a dry run finds its faults before the hosts are stopped.
   await requireSameRevisions(from.vault, to.vault);
   await requireUnserved(options, pools);
+  await requireReleased(options, pools);
   if (!dryRun) for (const pool of pools) await seal(options, pool);
   const revisions = dryRun ? null : await copyRevisions(from.vault, to.vault, pools);
   const copied: TransferredPool[] = [];

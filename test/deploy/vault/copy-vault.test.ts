@@ -95,3 +95,16 @@ it("vault copy seals the old vault before it copies, so that an interruption lea
   expect((await copy("old", "bucket")).code).toBe(0);
   expect(contentsBelow(join(source.directory, "revisions"))).toHaveLength(1);
 });
+
+it("a dry run finds a new vault that is of no use while the hosts of the old one still serve", async () => {
+  for (const name of ["bucket", "back"]) await run("init", "--yes", "--config", path(name));
+  const { directory } = source;
+  const other = await RestingPool.cleaned(join(folder, `other-${Math.random()}`));
+  configure("old", `directory: ${other.directory}, id: ${ID}`);
+  expect((await copy("old", "bucket")).code).toBe(0);
+  configure("old", `directory: ${directory}, id: ${ID}`);
+  source.chain.fence("host-c");
+  await source.putNewest();
+  expect((await copy("old", "bucket", "--dry-run")).err).toContain("the new vault has its own decisions");
+  expect((await copy("old", "back", "--dry-run")).err).toContain("HS_IMPORT_REFUSED");
+});
