@@ -26,7 +26,8 @@ export function secretFindings(facts: DoctorFacts): readonly FindingLine[] {
     warning(
       SUBJECT,
       `${names} accept${rotating.length === 1 ? "s" : ""} more than one key: a rotation is not finished`,
-      "hotspare secret rotate",
+      // On this machine the command could begin another rotation.
+      `if you have finished it on this machine, copy ${source} to the machine of ${names}; otherwise run hotspare secret rotate where you began it`,
     ),
   ];
 }
