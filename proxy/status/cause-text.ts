@@ -6,7 +6,7 @@ const WORDS: Readonly<Record<string, string>> = {
   timeout: "answers late",
   unreachable: "cannot be reached",
   hung: "hangs in its main thread",
-  "data-unreachable": "gets no requests",
+  "data-unreachable": "does not answer on its port for requests",
   clock: "has a wrong clock",
   certificate: "has a certificate that has expired or is rejected",
   rejected: "rejects messages of proxies",

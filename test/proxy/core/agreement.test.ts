@@ -283,7 +283,7 @@ describe("a proxy that sees the takeover of another proxy's order", () => {
         ? (takeoverNotice(effect.event, A, 1)?.detail ?? [])
         : [],
     );
-    expect(reasons).toEqual([expect.stringMatching(/^The reason: the host that had it last /)]);
+    expect(reasons).toEqual([expect.stringMatching(/^The reason: another host, which had it in between, /)]);
   });
 
   it("reports the new primary even if it never doubted the old one", () => {
