@@ -69,7 +69,8 @@ export function takeoverNotice(event: Served, before: string | undefined, lastEp
   // A host that stops hands its pools over, and the first takeover of all replaces nobody.
   if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
   // In an epoch between them another host had the pool, and failed before it served.
-  const failed = epoch > lastEpoch + 1 ? "another host, which had it in between," : (before ?? "the host that served it");
+  const failed =
+    epoch > lastEpoch + 1 ? "another host, which had it in between," : (before ?? "the host that served it");
   const rest = AFTERWARDS.get(phases.cause) ?? ", and this takeover needs nothing from you";
   return {
     about: `takeover of ${pool} in epoch ${epoch}`,

@@ -51,6 +51,7 @@ export interface LogSummary {
 type Fields = Readonly<Record<string, unknown>>;
 type Sentence = (fields: Fields) => LogSummary | null;
 
+const INFO = 30;
 const WARN = 40;
 /** The line that a node prints beside its log if it cannot start. */
 const ERROR_LINE = /^hotspare: (?!internal error)/;
@@ -79,9 +80,12 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
 /** Returns what the application or the server has printed; `null`: the line is one of Hotspare or of Node.js. */
 export function printedText(line: string): string | null {
   const fields = line.startsWith("{") ? parseJson(line) : null;
-  if (isFields(fields) && typeof fields["level"] === "number")
-    return fields["program"] && !isInnerFrame(String(fields["msg"])) ? text(fields["msg"]) : null;
-  return line.trim() === "" || NOT_PRINTED.test(line) ? null : text(line);
+  if (!isFields(fields) || typeof fields["level"] !== "number")
+    return line.trim() === "" || NOT_PRINTED.test(line) ? null : text(line);
+  const { program, reqId, level, msg } = fields;
+  // Hotspare writes only warnings to the log of a request.
+  if (reqId !== undefined && level === INFO) return typeof msg === "string" ? text(msg) : null;
+  return program && !isInnerFrame(String(msg)) ? text(msg) : null;
 }
 
 /** Returns `null` if the proxy's event is not relevant, and `undefined` if this version does not know it. */

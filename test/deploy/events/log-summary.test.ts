@@ -282,6 +282,7 @@ test.each([
   [line({ program: true, msg: "    at process.tick (node:internal/process/task_queues:105:5)" }), null],
   [line({ program: true, msg: `    at async JobRun.perform (${process.cwd()}/host/app/jobs/job-run.ts:9:7)` }), null],
   [line({ msg: "the host listens" }), null],
+  [line({ reqId: "req-1", msg: "order received" }), "order received"],
   ['{"level":50,"msg":"ala', null],
 ])("the line %s of a host's log is printed as %s", (text, printed) => {
   expect(printedText(text)).toBe(printed);
