@@ -47,6 +47,9 @@ export async function startHostProcess({ config, id, log, app }: HostProcessOpti
   const secret = new KeyRing(await waitForFiles(() => readSecret(config.secret, env), { clock, log }), clock);
   const networks = await openHostNetworks(config, id, log);
   const decided = new DecisionApplier({ file: config.file, env, clock, log });
+  // Before the first thread starts, which would otherwise read these files itself.
+  const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock, log });
+  const unwatchTls = watchNetworks(networks, reachedAt(config, id));
   const host = await startHost({
     onDecided: decided.onDecisions,
     config,
@@ -60,6 +63,9 @@ export async function startHostProcess({ config, id, log, app }: HostProcessOpti
     waitsForVault: true,
     place: placeOf(config, id),
     ...(app && { app }),
+  }).catch(async (error: unknown) => {
+    await Promise.all([unwatchSecret(), unwatchTls()]);
+    throw error;
   });
   const keeper = new ConfigReloader({
     config,
@@ -72,8 +78,6 @@ export async function startHostProcess({ config, id, log, app }: HostProcessOpti
   });
   decided.attach(keeper);
   keeper.start();
-  const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock, log });
-  const unwatchTls = watchNetworks(networks, reachedAt(config, id));
   const stop = async (): Promise<void> => {
     await Promise.all([keeper.stop(), decided.stop(), unwatchSecret(), unwatchTls()]);
     await host.stop();

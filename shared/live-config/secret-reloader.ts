@@ -5,6 +5,7 @@ import { readSecretAgain } from "../config/read-secret.ts";
 import type { Log } from "../log.ts";
 import { SettledFile } from "../runtime/settled-file.ts";
 import type { KeyRing } from "../signature/key-ring.ts";
+import { TextInUse } from "../tls/text-in-use.ts";
 
 export interface SecretWatchOptions {
   readonly source: SecretSource;
@@ -16,6 +17,7 @@ export interface SecretWatchOptions {
 /** Returns a function that stops watching. An environment variable never changes, so there is nothing to watch then. */
 export function watchSecret({ source, keys, clock, log }: SecretWatchOptions): () => Promise<void> {
   if (!("file" in source)) return () => Promise.resolve();
+  const inUse = new TextInUse(source.file);
   const secret = new SettledFile<readonly Buffer[]>({
     paths: [source.file],
     unwatched: "cannot watch the file of the secret for changes: this node reads it at intervals instead",
@@ -25,6 +27,7 @@ export function watchSecret({ source, keys, clock, log }: SecretWatchOptions): (
       if (!isNew) return;
       if (content === null)
         return log.warn({ reason: text }, "the changed secret is not valid: this node keeps the previous keys");
+      inUse.set(text);
       if (keys.replace(content)) log.info({ keys: keys.keyIds() }, "the node applied the changed keys of the secret");
     },
     pollMs: 1000,
@@ -32,5 +35,8 @@ export function watchSecret({ source, keys, clock, log }: SecretWatchOptions): (
     clock,
     log,
   });
-  return () => secret.stop();
+  return async () => {
+    inUse.close();
+    await secret.stop();
+  };
 }

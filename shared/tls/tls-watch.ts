@@ -5,6 +5,7 @@
 import type { Clock } from "../clock.ts";
 import { filesIn } from "../config/acme-of.ts";
 import type { TlsFiles } from "../config/settings/config.ts";
+import { TextInUse } from "./text-in-use.ts";
 import type { Log } from "../log.ts";
 import { isWildcard, type Address } from "../net/address.ts";
 import { SettledFile, type Reading } from "../runtime/settled-file.ts";
@@ -65,7 +66,16 @@ export function watchTls(options: TlsWatchOptions): () => Promise<void> {
     clock,
     log,
   });
-  return () => read.stop();
+  // Threads connect to the members of a vault by themselves.
+  const inUse = identity.material.section === "control" ? new TextInUse(files.cert) : null;
+  const share = (): void => inUse?.set(JSON.stringify(identity.material));
+  const unfollow = identity.follow(share);
+  share();
+  return async () => {
+    unfollow();
+    inUse?.close();
+    await read.stop();
+  };
 }
 
 class TlsWatch {

@@ -2,12 +2,14 @@
 import { networkInterfaces } from "node:os";
 import type { Clock } from "../../clock.ts";
 import { readSecretAgain, readSecret } from "../../config/read-secret.ts";
-import { silentLog } from "../../log.ts";
+import { textInUse } from "../../tls/text-in-use.ts";
 import { isLoopback } from "../../net/address.ts";
 import { systemSockets, type Sockets } from "../../net/sockets.ts";
 import type { Random } from "../../random.ts";
 import { KeyRing } from "../../signature/key-ring.ts";
-import { Networks } from "../../tls/networks.ts";
+import { TlsIdentity } from "../../tls/tls-identity.ts";
+import { readTlsMaterial, type TlsMaterial } from "../../tls/tls-material.ts";
+import { TlsSockets } from "../../tls/tls-sockets.ts";
 import { parseMembersPlace, type MembersPlace } from "../members-place.ts";
 import { MemberLink } from "./member-link.ts";
 import { MembersVault } from "./members-vault.ts";
@@ -38,8 +40,18 @@ async function prepare(
   { secret, tls }: MembersPlace,
   { clock }: OpenOptions,
 ): Promise<{ sockets: Sockets; keys: KeyRing }> {
-  const keys = "file" in secret ? await readSecretAgain(secret.file) : readSecret(secret, process.env);
-  const files = { public: null, admin: null, control: tls, data: null };
-  const networks = await Networks.open(["control"], { tls: files, under: systemSockets, clock, log: silentLog });
-  return { sockets: networks.sockets.control, keys: new KeyRing(keys, clock) };
+  const keys = new KeyRing("file" in secret ? await keysOf(secret.file) : readSecret(secret, process.env), clock);
+  if (tls === null) return { sockets: systemSockets, keys };
+  const inUse = textInUse(tls.cert);
+  const material = inUse === null ? await readTlsMaterial("control", tls) : (JSON.parse(inUse) as TlsMaterial);
+  const options = { under: systemSockets, clock, names: "checked", onRefused: () => undefined } as const;
+  return { sockets: new TlsSockets({ ...options, identity: new TlsIdentity(material) }), keys };
 }
+
+/** While the file is not valid, a node keeps its keys. */
+const keysOf = (file: string): Promise<readonly Buffer[]> =>
+  readSecretAgain(file).catch((error: unknown) => {
+    const inUse = textInUse(file);
+    if (inUse === null) throw error;
+    return inUse.split(",").map((key) => Buffer.from(key, "hex"));
+  });

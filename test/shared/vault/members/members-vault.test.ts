@@ -1,7 +1,7 @@
 /** A vault on the disks of three members: its contract, and what happens when a member is away or loses its disk. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, test } from "vitest";
+import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import type { NodeId, PoolId } from "../../../../shared/ids.ts";
 import { slot } from "../../../../shared/position.ts";
 import { recordFolder, recordName, type VaultName } from "../../../../shared/vault/layout.ts";
@@ -12,6 +12,15 @@ import { memberStates } from "../../../../shared/vault/members/member-states.ts"
 import { replaceMember } from "../../../../shared/vault/members/replace-member.ts";
 import type { PutResult } from "../../../../shared/vault/vault.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
+import { watchSecret } from "../../../../shared/live-config/secret-reloader.ts";
+import { textInUse } from "../../../../shared/tls/text-in-use.ts";
+import { silentLog } from "../../../../shared/log.ts";
+import { KeyRing } from "../../../../shared/signature/key-ring.ts";
+import { TlsIdentity } from "../../../../shared/tls/tls-identity.ts";
+import { readTlsMaterial } from "../../../../shared/tls/tls-material.ts";
+import { watchTls } from "../../../../shared/tls/tls-watch.ts";
+import { formatMembersPlace } from "../../../../shared/vault/members-place.ts";
+import { ThreadedVault } from "../../../../shared/vault/open/threaded-vault.ts";
 import { vaultContract } from "../../../contract/vault-contract.ts";
 import { Authority } from "../../../certificates.ts";
 import { until } from "../../../until.ts";
@@ -219,6 +228,28 @@ describe("a vault on the disks of three members", () => {
     expect(foreign?.problem).toMatch(/^it refuses the TLS connection: the client's certificate is not trusted/);
     authority.remove();
     other.remove();
+  });
+
+  test("a thread that starts after a bad renewal connects with the certificate and the keys that its node has kept", async () => {
+    const [authority, other] = [new Authority(), new Authority()];
+    const files = authority.issue("node");
+    const members = await LocalMembers.start(files);
+    const options = { clock: systemClock, log: silentLog };
+    const identity = new TlsIdentity(await readTlsMaterial("control", files));
+    const file = join(members.folder, "cluster.key");
+    const keys = new KeyRing([Buffer.alloc(32, 1)], systemClock);
+    const stops = [watchTls({ identity, files, ...options }), watchSecret({ source: { file }, keys, ...options })];
+    await until(() => textInUse(file) !== null);
+    const foreign = other.issue("node");
+    for (const part of ["cert", "key"] as const) copyFileSync(foreign[part], files[part]);
+    writeFileSync(file, "no key");
+    const vault = new ThreadedVault({ directory: formatMembersPlace(members.place), clock: systemClock });
+    onTestFinished(async () => {
+      await Promise.all([vault.close(), ...stops.map((stop) => stop())]);
+      await members.close();
+      for (const one of [authority, other]) one.remove();
+    });
+    expect(await vault.put(record(0), bytes("kept"))).toEqual({ type: "created" });
   });
 
   test("a member rejects who does not know the secret, and says why to who belongs to another cluster", async () => {
