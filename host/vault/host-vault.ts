@@ -2,6 +2,7 @@
 import type { Config } from "../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, type ErrorCode } from "../../shared/errors.ts";
 import type { Random } from "../../shared/random.ts";
+import { mayBecomeUsable } from "../../shared/vault/bucket/bucket-errors.ts";
 import { probeVault } from "../../shared/vault/probe-vault.ts";
 import { checkVaultIdentity } from "../../shared/vault/vault-identity.ts";
 import type { FileSystem } from "../../shared/vault/mount.ts";
@@ -39,7 +40,8 @@ const TEMPORARY: ReadonlySet<ErrorCode> = new Set([
 ]);
 
 /** Whether a vault that `checkHostVault` refused may be right later, without a change of this host: a share is mounted late. */
-export const mayAppear = (error: unknown): boolean => isHotspareError(error) && TEMPORARY.has(error.code);
+export const mayAppear = (error: unknown): boolean =>
+  isHotspareError(error) && (TEMPORARY.has(error.code) || mayBecomeUsable(error));
 
 /** The vault of a host, which can also describe its mount and be closed. */
 export interface HostVault extends Vault {

@@ -40,6 +40,11 @@ function failureOf(results: readonly PutResult[], directory: string, winners: nu
   for (const result of results) {
     if ("error" in result) return result.error;
   }
+  // The answer to the winner may have got lost, and its repetition has found the file.
+  if (winners === 0) {
+    const reason = `none of ${results.length} attempts to create the same name was confirmed`;
+    return new HotspareError("HS_VAULT_IO", { action: "write", name: "a probe", reason });
+  }
   return unsuitable(
     directory,
     `${winners} of ${results.length} attempts to create the same name succeeded, instead of one`,

@@ -41,14 +41,22 @@ export function isDefiniteFailure(error: unknown): boolean {
 const NO_CREDENTIALS =
   "found no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or vault.s3.credentials, or give this machine a role";
 
-/** What no other try mends. */
+const UNKNOWN_KEY = "the store does not know this access key";
+const WRONG_KEY = "the secret key does not belong to the access key";
+const WRONG_CLOCK = "this machine's clock is wrong by more than 15 minutes";
+
+/** Whether a bucket may become usable without a person: an agent renews credentials, and a machine sets its clock after its start. */
+export const mayBecomeUsable = ({ code, details }: HotspareError): boolean =>
+  code === "HS_VAULT_UNSUITABLE" && [UNKNOWN_KEY, WRONG_KEY, WRONG_CLOCK].includes(String(details["reason"]));
+
+/** What no other try mends at once. */
 const UNUSABLE: Readonly<Record<string, (place: BucketUrl) => string>> = {
-  InvalidAccessKeyId: () => "the store does not know this access key",
-  SignatureDoesNotMatch: () => "the secret key does not belong to the access key",
+  InvalidAccessKeyId: () => UNKNOWN_KEY,
+  SignatureDoesNotMatch: () => WRONG_KEY,
   NoSuchBucket: ({ bucket }) => `there is no bucket ${bucket}. Create it first`,
   PermanentRedirect: () => "the bucket is in another region. Check vault.s3.region",
   AuthorizationHeaderMalformed: () => "the bucket is in another region. Check vault.s3.region",
-  RequestTimeTooSkewed: () => "this machine's clock is wrong by more than 15 minutes",
+  RequestTimeTooSkewed: () => WRONG_CLOCK,
 };
 
 /** The client reports this error without a code. */

@@ -11,6 +11,7 @@ import { systemClock } from "../../../../shared/system-clock.ts";
 import { BucketVault } from "../../../../shared/vault/bucket/bucket-vault.ts";
 import { formatBucketUrl, parseBucketUrl } from "../../../../shared/vault/bucket-url.ts";
 import { checkpointImageName, recordFolder, recordName } from "../../../../shared/vault/layout.ts";
+import { mayAppear } from "../../../../host/vault/host-vault.ts";
 import { probeVault } from "../../../../shared/vault/probe-vault.ts";
 import { vaultContract } from "../../../contract/vault-contract.ts";
 import { CREDENTIALS, FakeStore } from "../fake-store.ts";
@@ -112,6 +113,19 @@ describe("a vault in a bucket", () => {
     const result = await vault.put(name, bytes);
     expect(result).toMatchObject({ type: "refused", error: { code: expected } });
     expect("error" in result && result.error.message).toContain(text);
+  });
+
+  it.each([
+    ["InvalidAccessKeyId", 403, true],
+    ["SignatureDoesNotMatch", 403, true],
+    ["RequestTimeTooSkewed", 403, true],
+    ["NoSuchBucket", 404, false],
+    // What a repetition gets if the answer to the winner was lost.
+    ["PreconditionFailed", 412, true],
+  ])("lets a host that starts wait after %s (%i): %s", async (code, status, waits) => {
+    for (let put = 0; put < 8; put += 1) store.trouble("PUT", { type: "before", status, code });
+    const error = await probeVault({ vault, directory: "s3://vaults/demo" }, systemRandom).catch((one: unknown) => one);
+    expect([error instanceof Error, mayAppear(error)]).toEqual([true, waits]);
   });
 
   it("repeats a read whose answer ends in the middle", async () => {
