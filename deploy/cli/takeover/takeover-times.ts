@@ -50,6 +50,6 @@ export function medianOf(takeovers: readonly Pick<PastTakeover, "receipt">[]): T
 /** Estimates the time without a history. */
 export function estimateTakeover({ hosts }: ClusterSnapshot, successor: NodeId): TakeoverTime {
   const latencyMs = hosts.find(({ host }) => host.id === successor)?.report?.probe.latencyMs ?? 0;
-  const from = `no history can be read from here: ${VAULT_CALLS} times the write time of ${successor}`;
+  const from = `no earlier takeover is known here: ${VAULT_CALLS} times the write time of ${successor}`;
   return { ms: Math.max(1, Math.round(VAULT_CALLS * latencyMs)), from };
 }
