@@ -169,6 +169,17 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^pool main: host-b cannot take over: Cannot apply the schema entry b: no such table$/,
     /^correct that entry/,
   ],
+  [
+    "a new schema entry fails on all hosts, so that nobody can correct the rows",
+    {
+      hosts: [primary, standby].map((host) => ({
+        ...host,
+        report: report({}, { unfit: "Cannot apply the schema entry b: UNIQUE constraint failed" }),
+      })),
+    },
+    /Cannot apply the schema entry b: UNIQUE/,
+    /^start one host with the application from before that entry/,
+  ],
   ...["its text was changed after it ran", "it ran as number 2"].map((reason): (typeof rows)[number] => [
     `a standby has changed a schema entry that has run: ${reason}`,
     { hosts: [primary, { ...standby, report: report({}, { unfit: `Cannot apply the schema entry b: ${reason}` }) }] },

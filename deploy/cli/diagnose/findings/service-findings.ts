@@ -238,6 +238,8 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   },
   { unfit: FENCED, mend: "find out why the host was deposed, then run hotspare reenrol with its name" },
 ];
+const FORMER_APP =
+  "start one host with the application from before that entry: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
 function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
@@ -245,6 +247,9 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const app = pools.find(({ id }) => id === pool)?.app;
   const isShared = pools.some((other) => other.id !== pool && other.app === app);
   const known = CURES.find(({ unfit: words }) => words.test(unfit));
+  const isServed = reportedPools(facts).some((one) => one.pool === pool && one.serving);
+  // Only a host that serves can change the rows.
+  if (known?.unfit === ENTRY_FAILED && !isServed) return FORMER_APP;
   if (known !== undefined) return (isShared ? known.shared : undefined) ?? known.mend;
   if (!unfit.includes("the vault")) return OTHER_CURE;
   return `${vaultCure(facts, "check the share on its machine")}; the host can take over again as soon as it can write`;
