@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
-import { findLostRows, putRowsBack } from "../../../deploy/cli/import-export/undo/lost-rows.ts";
+import { findLostRows } from "../../../deploy/cli/import-export/undo/lost-rows.ts";
+import { putRowsBack } from "../../../deploy/cli/import-export/undo/put-rows-back.ts";
 
 interface Undone {
   readonly lost: ReturnType<typeof findLostRows>;
@@ -54,6 +55,13 @@ test.each([
     "select t from o order by id",
     ["a", "b", "c", "z"],
   ],
+  [
+    "a row of an R-Tree comes back",
+    "create virtual table r using rtree(id, a, b); insert into r values (1, 0, 1), (2, 0, 2), (3, 0, 3)",
+    "delete from r where id = 1",
+    "select id from r order by id",
+    [1, 2, 3],
+  ],
   ["a dropped table comes back", ORDERS, "drop table o", "select t from o order by id", ["a", "b", "c"]],
   [
     "a changed row without a key stays as it is",
@@ -67,7 +75,7 @@ test.each([
     SETTINGS,
     "delete from s where rowid = 1",
     "select value from s order by rowid",
-    [19, "x", 19],
+    [19, 19, "x"],
   ],
   ["rows refer to others that come back later", CHILD, "delete from a; delete from p", "select p from a", [1]],
   [

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import fc from "fast-check";
-import { expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { putBack } from "../../../deploy/cli/import-export/undo/undo-in-server.ts";
 import { undo, type UndoChoices } from "../../../deploy/cli/import-export/undo/undo.ts";
 import type { CommandContext } from "../../../deploy/cli/terminal/command.ts";
@@ -471,4 +471,36 @@ test("--renamed refuses what it cannot find, and with none the rows come back wi
   await expect(shop.undo({ renamed: "t.a=c" })).rejects.toThrow("t has no column c, only id, b");
   await shop.undo({ renamed: "none" });
   expect(shop.db.prepare("select * from t").all()).toEqual([{ id: 1, b: null }]);
+});
+
+describe("a row that comes back is found by its rowid and its words", () => {
+  const DOC = "create table doc (id integer primary key, t)";
+  const SHOWS = "create virtual table a using fts5(t, content=doc)";
+  const fills = (removal: string): string => `
+    create trigger added after insert on doc begin insert into a (rowid, t) values (new.rowid, new.t); end;
+    create trigger removed after delete on doc begin ${removal}; end`;
+  const FORGET = "insert into a (a, rowid, t) values ('delete', old.rowid, old.t)";
+
+  test.each([
+    ["the program fills the index", `${DOC}; create virtual table a using fts5(t)`, "delete from a where rowid = 2"],
+    [
+      "triggers fill it",
+      `${DOC}; create virtual table a using fts5(t); ${fills("delete from a where rowid = old.id")}`,
+      "",
+    ],
+    ["it shows the table, with triggers", `${DOC}; ${SHOWS}; ${fills(FORGET)}`, ""],
+    ["it shows a table with a text as its key", `create table doc (t primary key); ${SHOWS}; ${fills(FORGET)}`, ""],
+    ["it shows a table without a key", `create table doc (t); ${SHOWS}`, "insert into a (a) values ('rebuild')"],
+    ["it shows the table, and is dropped", `${DOC}; ${SHOWS}`, "drop table a"],
+  ])("if %s", async (_, schema, then) => {
+    const shop = new Shop(`${schema}; insert into doc (t) values ('apple'), ('pear'), ('plum')`);
+    if (then !== "") shop.db.exec("insert into a (rowid, t) select rowid, t from doc");
+    shop.remember();
+    shop.db.exec(`delete from doc where rowid = 2; ${then}`);
+    await shop.undo();
+    expect(shop.printed).not.toContain("are not");
+    shop.db.exec("insert into a (a, rank) values ('integrity-check', 1)");
+    const found = shop.db.prepare("select doc.rowid as id, doc.t from a('pear') join doc on doc.rowid = a.rowid").all();
+    expect(found).toEqual([{ id: 2, t: "pear" }]);
+  });
 });

@@ -1,6 +1,6 @@
 /**
- * Compares a database with an earlier state of it, which is attached as `past`, and puts back what was deleted or changed since
- * then. Rows that came later stay.
+ * Compares a database with an earlier state of it, which is attached as `past`, and finds what was deleted or changed since
+ * then.
  */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
@@ -73,6 +73,7 @@ export function findLostRows(db: DatabaseSync, wanted: readonly string[] | null)
         changed: 0,
         isDropped: true,
       };
+    if (contentOf(db, name) !== null) return { table: name, deleted: 0, changed: 0, isDropped: false };
     const shape = shapeOf(db, name);
     const deleted = count(db, `select count(*) from past.${quoteName(name)} p where ${isMissing(shape)}`);
     return { table: name, deleted, changed: countChanged(db, shape, shape.columns), isDropped: false };
@@ -95,45 +96,13 @@ export function pastTable(db: DatabaseSync, name: string): string {
   throw new HotspareError("HS_USAGE", { reason: `there was no table ${name} then; there were ${past.join(", ")}` });
 }
 
-/**
- * Runs in a transaction of the caller. Returns how many rows came back. A row stays away if a newer one has a value that must
- * be unique. @param withChanges also gives changed rows their former values.
- */
-export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withChanges: boolean): number {
-  let back = 0;
-  // First all of them, because they may refer to one another.
-  const created = new Map(
-    lost.flatMap(({ table, isDropped }) => (isDropped ? [[table, createAgain(db, table)] as const] : [])),
+/** Returns the table whose rows an index for full-text search shows; empty: it keeps no texts; `null`: it has rows of its own. */
+export function contentOf(db: DatabaseSync, table: string): string | null {
+  const sql = db.prepare("select sql from past.sqlite_schema where type = 'table' and name = ?").get(table)?.["sql"];
+  return (
+    /^create virtual table .*\busing fts.*[(,]\s*content\s*=\s*['"`[]?([^'"`\],)]*)/is.exec(String(sql))?.[1]?.trim() ??
+    null
   );
-  for (const { table, columns, isWrong = "true" } of lost) {
-    const others = created.get(table) ?? [];
-    const shape = shapeOf(db, table);
-    const names = (shape.isNumbered ? shape.columns : [...new Set([...shape.key, ...shape.columns])])
-      .map(quoteName)
-      .join(", ");
-    const missing = `select ${names} from past.${quoteName(table)} p where ${missingIn(db, shape, withChanges && columns === undefined)}`;
-    back += changesOf(db, `insert or ignore into main.${quoteName(table)} (${names}) ${missing}`);
-    for (const sql of others) db.exec(sql);
-    const values = (columns ?? shape.columns).filter((column) => !shape.key.includes(column));
-    if (!withChanges || values.length === 0) continue;
-    const set = values.map((column) => `${quoteName(column)} = p.${quoteName(column)}`).join(", ");
-    const changed = `${isOneRow(shape)} and (${differs({ columns: values })}) and ${isWrong}`;
-    back += changesOf(
-      db,
-      `update or ignore main.${quoteName(table)} as m set ${set} from past.${quoteName(table)} p where ${changed}`,
-    );
-  }
-  return back;
-}
-
-/** Returns the statements for its indexes and triggers, which come after its rows. */
-function createAgain(db: DatabaseSync, table: string): readonly string[] {
-  const parts = db
-    .prepare("select type, sql from past.sqlite_schema where tbl_name = ? and sql is not null order by type <> 'table'")
-    .all(table);
-  const [create, ...others] = parts.map(({ sql }) => String(sql));
-  if (create !== undefined) db.exec(create);
-  return others;
 }
 
 export function shapeOf(db: DatabaseSync, name: string): Shape {
@@ -203,7 +172,6 @@ export const tablesOf = (db: DatabaseSync, schema: string): readonly string[] =>
     .map(({ name }) => String(name));
 
 export const count = (db: DatabaseSync, sql: string): number => Number(Object.values(db.prepare(sql).get() ?? {})[0]);
-const changesOf = (db: DatabaseSync, sql: string): number => Number(db.prepare(sql).run().changes);
 export const sameKey = ({ key }: Shape): string =>
   key.map((column) => `m.${quoteName(column)} is p.${quoteName(column)}`).join(" and ");
 export const differs = ({ columns }: Pick<Shape, "columns">): string =>

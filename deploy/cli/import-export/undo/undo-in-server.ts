@@ -9,7 +9,8 @@ import { nodesOnThisMachine, thisMachine } from "../../cluster/nodes-on-this-mac
 import { withClient } from "../../cluster/with-client.ts";
 import type { CommandContext } from "../../terminal/command.ts";
 import { findTriggerWrites, formerValues, withoutTriggers } from "./insert-triggers.ts";
-import { count, putRowsBack, type Look, type Present, type Writing } from "./lost-rows.ts";
+import { count, type Look, type Present, type Writing } from "./lost-rows.ts";
+import { putRowsBack } from "./put-rows-back.ts";
 
 const LOCK_TIMEOUT_MS = 10_000;
 
