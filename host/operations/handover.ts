@@ -11,9 +11,10 @@ import { HotspareError } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { FenceRef } from "../../shared/formats/journal/record.ts";
 import type { Log } from "../../shared/log.ts";
+import { FENCE_OUTDATED } from "../../shared/wire/eligibility.ts";
 import type { Answer, Request } from "../../shared/wire/messages.ts";
 import { entryOf } from "../../shared/wire/pool-entry.ts";
-import type { FenceMessage } from "../../shared/wire/reports.ts";
+import type { FenceMessage, PoolReport } from "../../shared/wire/reports.ts";
 import { workText } from "../../shared/wire/work.ts";
 import { hasFailedOn, lacksRoom, type Candidate } from "../core/policy/rank-successors.ts";
 import type { NextHosts } from "../program/process/program-failures.ts";
@@ -301,16 +302,27 @@ export class Handover {
       const { outcome, fence: newest, reason } = sent.answer;
       if (outcome === "serving" && newest !== null) return { type: "serves", fence: newest };
       // That host, or another one, has created a fence since then, but may have failed before it served.
-      if (outcome !== "accepted") return failed(reason, newest !== null && newest.epoch > fence.epoch);
+      const hasMoved = newest !== null && newest.epoch > fence.epoch;
+      if (outcome !== "accepted")
+        return failed(reason === FENCE_OUTDATED ? await this.#whyOutdated(host) : reason, hasMoved);
       if (clock.monotonicMs() >= untilMs) return failed(await this.#whyLate(host));
     }
   }
 
   async #whyLate(successor: NodeId): Promise<string> {
-    const { successors, pool } = this.#options;
-    const report = (await successors.ask()).find(({ host }) => host === successor)?.report ?? null;
-    const work = report && entryOf(report.pools, pool.id)?.work;
+    const work = (await this.#entryAt(successor))?.work;
     return work ? `it ${workText(work)}, and serves after that` : "it did not serve in time";
+  }
+
+  /** The takeover may have failed between two orders, so that only the report has the reason. */
+  async #whyOutdated(successor: NodeId): Promise<string> {
+    return (await this.#entryAt(successor))?.schemaProblem ?? FENCE_OUTDATED;
+  }
+
+  async #entryAt(successor: NodeId): Promise<PoolReport | null> {
+    const { successors, pool } = this.#options;
+    const report = (await successors.ask()).find(({ host }) => host === successor)?.report;
+    return report ? entryOf(report.pools, pool.id) : null;
   }
 
   /** Tells the proxies about the successor, so that they need not wait for their next heartbeat. */

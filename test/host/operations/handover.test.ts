@@ -244,6 +244,15 @@ describe("a handover", () => {
     expect(answer).toMatchObject({ successor: B, fence: { epoch: 2 } });
   });
 
+  it("names the schema entry that has failed between two orders", async () => {
+    const schemaProblem = "Cannot apply the schema entry b: UNIQUE constraint failed";
+    beforeOrder = async () => {
+      await until(async () => (await cluster.promote(pools.get(C)!)).outcome === "serving");
+      words.set(B, { pools: [{ ...report(B).pools[0]!, schemaProblem }] });
+    };
+    await expect(handover().run(asking(B))).rejects.toThrow(`host-b: ${schemaProblem}. `);
+  });
+
   it("fails with the name of the serving host when the successor creates a fence but cannot open the pool", async () => {
     await pools.get(B)!.stop();
     const { pool, localState } = await cluster.equip(B);
