@@ -27,6 +27,8 @@ export async function probeVault({ vault, directory }: VaultLocation, random: Ra
     const winners = results.flatMap(({ type }, index) => (type === "created" ? [racing[index]] : []));
     if (winners.length !== 1) throw failureOf(results, directory, winners.length);
     const again = await vault.put(name, late);
+    // Such as a full vault, which says nothing about its file system.
+    if (again.type === "refused" || again.type === "unknown") throw again.error;
     if (again.type !== "exists")
       throw unsuitable(directory, `creating an existing name ended with "${again.type}" instead of "exists"`);
     const found = await vault.get(name, { offset: 0, maxBytes: TOKEN_BYTES * 2 });

@@ -114,6 +114,17 @@ test("a share whose link replaces an existing file is unsuitable", async () => {
   await expect(probeVault({ ...place, vault }, random)).rejects.toMatchObject({ code: "HS_VAULT_UNSUITABLE" });
 });
 
+test("a share that becomes full during the probe is not unsuitable", async () => {
+  let links = 0;
+  const vault = directory.open({
+    linkSync: (existing, name) => {
+      if ((links += 1) > 8) throw systemError("ENOSPC", "link");
+      fs.linkSync(existing, name);
+    },
+  });
+  await expect(probeVault({ ...place, vault }, random)).rejects.toMatchObject({ code: "HS_VAULT_FULL" });
+});
+
 test("a share that cannot sync folders is unsuitable", async () => {
   const vault = directory.open({
     fsyncSync: () => {
