@@ -504,3 +504,16 @@ describe("a row that comes back is found by its rowid and its words", () => {
     expect(found).toEqual([{ id: 2, t: "pear" }]);
   });
 });
+
+test.each([
+  ["n, c not null", "NOT NULL constraint failed: e.c"],
+  ["n check (n > 1), c", "CHECK constraint failed: n > 1"],
+])("undo names the rule of a migration that keeps a row away: %s", async (columns, rule) => {
+  const shop = new Shop("create table e (id integer primary key, n); insert into e values (1, 1), (2, 2)");
+  shop.remember();
+  shop.db.exec(`delete from e where id = 1; create table e2 (id integer primary key, ${columns});
+    insert into e2 select *, 'x' from e; drop table e; alter table e2 rename to e`);
+  await shop.undo();
+  expect(shop.printed).toContain(`1 are not: the present schema refuses rows (${rule})`);
+  expect(shop.db.prepare("select id from e").all()).toEqual([{ id: 2 }]);
+});

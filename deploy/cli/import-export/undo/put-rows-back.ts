@@ -1,6 +1,7 @@
 /** Writes the rows that a database has lost back into it, from its earlier state. Rows that came later stay. */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { reasonOf } from "../../../../shared/errors.ts";
 import {
   contentOf,
   count,
@@ -45,6 +46,25 @@ export function putRowsBack(db: DatabaseSync, lost: readonly LostRows[], withCha
   }
   rebuildIndexes(db, lost);
   return back;
+}
+
+/** Returns the rules of the present schema that keep rows away, other than unique values, in SQLite's words. Changes nothing. */
+export function brokenRules(db: DatabaseSync, lost: readonly LostRows[]): readonly string[] {
+  return lost.flatMap(({ table }) => {
+    if (kindOf(db, table)?.["type"] !== "table") return [];
+    const shape = shapeOf(db, table);
+    const [name, names] = [quoteName(table), shape.columns.map(quoteName).join(", ")];
+    const missing = `select ${names} from past.${name} p where ${missingIn(db, shape, false)}`;
+    db.exec("savepoint trial");
+    try {
+      db.exec(`insert or abort into main.${name} (${names}) ${missing} on conflict do nothing`);
+      return [];
+    } catch (error) {
+      return /^(?:NOT NULL|CHECK) /.test(reasonOf(error)) ? [reasonOf(error)] : [];
+    } finally {
+      if (db.isTransaction) db.exec("rollback to trial; release trial");
+    }
+  });
 }
 
 /** A row gets its former rowid if that is free, because the program and its indexes may refer to it. */

@@ -37,6 +37,7 @@ import {
 import { printNearby } from "../restore.ts";
 import { restoreState, type StateChoice } from "../restore-state.ts";
 import { PastNumbers } from "./past-numbers.ts";
+import { brokenRules } from "./put-rows-back.ts";
 import { mergeQuestion, orphanQuestion, reuseQuestion, triggerQuestion } from "./questions.ts";
 import { renameInPast, renameQuestion } from "./renamed-parts.ts";
 import { findOrphans, findReusedKeys, type ReusedKeys } from "./reused-keys.ts";
@@ -253,7 +254,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     (table) => wanted !== null && !isChosen(table) && referencesOf(db, table).some(({ parent }) => isChosen(parent)),
   );
   const leftOut = findLost(children).filter(({ deleted }) => deleted > 0);
-  if (isDone) context.print([...notes, resultText(lost, { back, withChanges })].join("\n"));
+  if (isDone) context.print([...notes, resultText(db, lost, { back, withChanges })].join("\n"));
   else if (!isWanted && lost.length > 0)
     context.print("No row is missing. If the changes are a mistake, --changed gives the rows their former values.");
   for (const { table, deleted } of leftOut)
@@ -285,7 +286,15 @@ const reusedText = ({ table, rows, example }: ReusedKeys): string =>
 
 const LATER = "If rows were added after that time and deleted, too, run the same command with a later time.";
 
+const whyAway = (rules: readonly string[]): string =>
+  rules.length === 0
+    ? "newer rows have their unique values, or the keys to which they refer"
+    : safeText(
+        `the present schema refuses rows (${rules.join("; ")}). Give a new column a default and repeat this, or copy the rows from hotspare restore --at`,
+      );
+
 function resultText(
+  db: DatabaseSync,
   lost: readonly LostRows[],
   { back, withChanges }: { readonly back: number; readonly withChanges: boolean },
 ): string {
@@ -295,7 +304,7 @@ function resultText(
   const changed = withChanges ? 0 : sum("changed");
   return [
     `${back} rows are back.`,
-    ...(away > 0 ? [`${away} are not: newer rows have their unique values, or the keys to which they refer.`] : []),
+    ...(away > 0 ? [`${away} are not: ${whyAway(brokenRules(db, lost))}.`] : []),
     ...(later > 0
       ? [
           `${later} rows have another value than most, so the program may have changed them again. They stay; --changed all takes them back, too.`,
