@@ -30,8 +30,7 @@ export class TextInUse {
   /** From now on threads read the file again. */
   close(): void {
     this.set("");
-    if (getEnvironmentData(keyOf(this.#file)) === this.#memory)
-      setEnvironmentData(keyOf(this.#file), undefined as never);
+    if (getEnvironmentData(keyOf(this.#file)) === this.#memory) setEnvironmentData(keyOf(this.#file), undefined);
   }
 }
 
