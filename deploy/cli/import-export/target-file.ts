@@ -5,7 +5,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, rmSync, statSync, type Stats } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { syncFolder } from "../../../shared/live-config/durable-file.ts";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { giveAll, heirIn } from "../../../shared/vault/folder-owner.ts";
 import { withoutKey } from "../../../shared/vault/keyed-place.ts";
 import { isInside, nearestExistingFolder } from "../../../shared/vault/mount.ts";
@@ -34,7 +34,7 @@ export async function withTarget<T>(
   requireFree(target, options);
   const folder = `${target}.restoring`;
   const work = join(folder, "work");
-  const unlock = lockDataFolder(folder);
+  const unlock = lockBeside(target, folder);
   try {
     rmSync(work, { recursive: true, force: true });
     mkdirSync(work);
@@ -46,6 +46,15 @@ export async function withTarget<T>(
   } finally {
     rmSync(folder, { recursive: true, force: true });
     unlock();
+  }
+}
+
+function lockBeside(target: string, folder: string): () => void {
+  try {
+    return lockDataFolder(folder);
+  } catch (error) {
+    if (!isHotspareError(error) || error.code !== "HS_DATA_UNSUITABLE") throw error;
+    throw unwritable(target, `${String(error.details["reason"])}. Name a place to which this user may write`);
   }
 }
 

@@ -299,9 +299,12 @@ describe("the file of hotspare restore", () => {
     expect(existsSync(target())).toBe(false);
   });
 
-  it.each([
+  it.each<readonly [string, (at: PoolOnDisk) => string, string]>([
     ["in the vault", (at: PoolOnDisk) => join(at.cluster.vaultFolder, "app.db"), "it lies inside the vault"],
     ["in a folder that is not there", (at: PoolOnDisk) => at.path("none/app.db"), "its folder does not exist"],
+    ...(process.platform === "linux"
+      ? [["where nobody may write", () => "/sys/app.db", "Name a place to which this user may write"] as const]
+      : []),
     ["a folder", (at: PoolOnDisk) => at.folder, "a folder of this name exists already. Name a new one"],
   ])("is refused %s", async (_, place, reason) => {
     const { code, err } = await pool.run("restore", "--to", place(pool), "--force");
