@@ -75,11 +75,14 @@ function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> 
   if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
   if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
     throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
-  if (!(given instanceof Readable) || !given.readableEnded || !given.readableDidRead)
-    return "truncated" in given ? whole(source, given) : source;
-  throw misuse(
-    "this stream was read before, as by the parser of its content type. Register a parser that leaves the body alone, or pass the bytes",
-  );
+  if (given instanceof Readable && given.readableDidRead && (given.readableEnded || given.listenerCount("data") > 0))
+    throw misuse(
+      "this stream was read before, as by the parser of its content type. For a form pass `part.file`. Otherwise register a parser that leaves the body alone, or pass the bytes",
+    );
+  if ("truncated" in given) return whole(source, given);
+  // Such as the lines of a table.
+  const isOfTexts = given instanceof Readable && given.readableObjectMode;
+  return isOfTexts ? given.map((piece: unknown) => (typeof piece === "string" ? Buffer.from(piece) : piece)) : source;
 }
 
 /** A parser of forms ends a file at its limit like a complete one, and only marks the stream. */

@@ -2,7 +2,7 @@
 import { EventEmitter, once } from "node:events";
 import { createReadStream } from "node:fs";
 import { unlink } from "node:fs/promises";
-import { Readable } from "node:stream";
+import { PassThrough, Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
@@ -276,6 +276,14 @@ export default (async (app, { pool }) => {
   app.post("/cut-off", () =>
     pool.files.store(Object.assign(Readable.from([Buffer.from("hello")]), { truncated: true })),
   );
+  app.post("/lines", async () => (await pool.files.store(Readable.from(["a,b\n", "1,2\n"]))).bytes);
+  // As `request.file()` does with the body of a form.
+  app.post("/piped", async () => {
+    const body = new PassThrough();
+    body.write("the beginning");
+    await once(body.pipe(new PassThrough()), "readable");
+    return await pool.files.store(body.end("the rest"));
+  });
   app.post("/parsed", async (request) => await pool.files.store(request.raw));
   app.post("/exec", async (request) => {
     const sql = "update t set name = ? where id = 0";

@@ -165,6 +165,11 @@ it("bytes are stored as they are, and a stream that a parser has read is not sto
   expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining("was read before")]);
 });
 
+it("a stream of texts is stored, and one that a parser is still reading is not", async () => {
+  expect(await (await fetch(`${address}/lines`, { method: "POST" })).text()).toBe("8");
+  expect(await (await fetch(`${address}/piped`, { method: "POST" })).text()).toContain("For a form pass `part.file`");
+});
+
 it("a file that a parser of forms has cut off is not stored", async () => {
   const answer = await fetch(`${address}/cut-off`, { method: "POST" });
   expect([answer.status, await answer.text()]).toEqual([413, expect.stringContaining("limit is 5 bytes")]);
