@@ -8,7 +8,7 @@
  * below their working folder, because it has changed since the request began.
  */
 import { accessSync, constants, existsSync, realpathSync, statSync, writeFileSync, type Dirent } from "node:fs";
-import { basename, join, sep } from "node:path";
+import { basename, dirname, join, relative, sep } from "node:path";
 import type { ProgramHealth } from "./program-health.ts";
 import type { ProgramProcess } from "./program-process.ts";
 import { adviceToMove, databasesOpenIn, isDatabase, isOfKernel, processesBelow } from "./program-problem.ts";
@@ -40,6 +40,7 @@ export const WORTHLESS =
 const UPLOAD = /^(?:multipart\/form-data|image\/|audio\/|video\/|application\/(?:octet-stream|pdf|zip))/i;
 /** Looking for other files reads the working folder, so it happens at most so often. */
 const FILE_LOOK_MS = 1000;
+const MAX_NAMED = 4;
 
 export class MisplacedData {
   readonly #options: MisplacedOptions;
@@ -47,6 +48,8 @@ export class MisplacedData {
   /** Whether a request has changed the data folder. Until then a database there may be one that an older version used. */
   #hasWritten = false;
   #fileLooks = 0;
+  /** One file of each folder, because sessions that are worth nothing must not hide uploads. */
+  readonly #named = new Map<string, string>();
   /** By the clock of the file system. */
   #lookedMs = Number.NEGATIVE_INFINITY;
   /** When the last upload began that got a look of its own. */
@@ -107,16 +110,19 @@ export class MisplacedData {
       !LOG.test(file) &&
       timeOf(file) >= beganMs &&
       mayWrite(file);
+    const known = this.#named.size;
     for (const place of workingFolders(program.pid))
-      for (const file of filesBelow(place))
-        if (isLeft(file)) {
-          // One is enough.
-          this.#fileLooks = Number.POSITIVE_INFINITY;
-          return health.noticed(
-            `the program has written ${file}, which other hosts do not have: let it keep such files below $DATA, unless they are worth nothing`,
-            "the program writes outside of its data folder",
-          );
-        }
+      for (const file of filesBelow(place)) {
+        const top = join(place, relative(place, dirname(file)).split(sep)[0] ?? "");
+        if (this.#named.size < MAX_NAMED && !this.#named.has(top) && isLeft(file)) this.#named.set(top, file);
+      }
+    if (this.#named.size === known) return;
+    if (this.#named.size === MAX_NAMED) this.#fileLooks = Number.POSITIVE_INFINITY;
+    // The status keeps only the newest notice.
+    health.noticed(
+      `the program has written ${[...this.#named.values()].toReversed().join(" and ")}, which other hosts do not have: let it keep such files below $DATA, unless they are worth nothing`,
+      "the program writes outside of its data folder",
+    );
   }
 
   #findDatabase(beganMs: number): string | null {

@@ -1,7 +1,7 @@
 /** A server that keeps its data where a takeover leaves it behind. The servers are real processes. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, realpathSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, realpathSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -114,6 +114,26 @@ test("a server whose working folder is that of the system makes nobody read what
 test("another database of a server that has one in its data folder fails no request", async () => {
   const ask = await start("", `${open("db/cache.db")} ${WRITE} db.close();`);
   expect(await ask(true)).toBeNull();
+});
+
+test("sessions beside the code do not hide uploads, and each folder is named once", async () => {
+  await start("", "");
+  writeFileSync(join(root, "cluster/data/host-a/lock.db"), "");
+  const misplaced = new MisplacedData({
+    program: { pid: server?.pid ?? 0 },
+    folder: { path: data, hasDatabase: true },
+    ownFolder: join(root, "cluster/data/host-a"),
+    health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
+  });
+  const beganMs = misplaced.begins() ?? 0;
+  for (const [turn, file] of ["sessions/anna", "sessions/bob", "uploads/2026/cat.png"].entries()) {
+    mkdirSync(join(root, file, ".."), { recursive: true });
+    writeFileSync(join(root, file), "");
+    const atMs = beganMs + (turn + 1) * 2000;
+    utimesSync(join(root, file), new Date(atMs + 100), new Date(atMs + 100));
+    misplaced.find(atMs, true);
+  }
+  expect(noticed).toEqual([expect.stringContaining("sessions/anna"), expect.stringMatching(/cat\.png and \S+anna,/)]);
 });
 
 test("an upload beside the code is named although another write has just been looked at", async () => {
