@@ -149,7 +149,7 @@ export class ProgramFolder {
       if (known !== undefined && this.#isMixed(name, known)) continue;
       if (known !== undefined) this.#forget(name, known);
       const seen = this.#files.get(name) === state.text ? this.#released.look(name) : "changed";
-      const isOther = name.endsWith("/") || linkOf(file) !== null || seen === "same" || !beginsWith(file, MAGIC);
+      const isOther = seen === "same" || name.endsWith("/") || linkOf(file) !== null || !beginsWith(file, MAGIC);
       const isNew = known === undefined && this.#mayBePlain(name);
       const opened = isOther ? "other" : seen === "closing" ? "locked" : this.#open(name, state, isNew);
       if (opened === "other") files.set(name, state.text);
