@@ -64,6 +64,9 @@ export function folderScanner(
   return {
     scan: scanOnce,
     ready: async () => (folder.needsScan ? await scanOnce() : undefined),
-    scanTouched: async () => ((await touched.any()) || folder.needsScan ? await scanOnce() : undefined),
+    scanTouched: async () => {
+      const isReported = await touched.report();
+      if (!isReported || folder.needsScan) await scanOnce();
+    },
   };
 }

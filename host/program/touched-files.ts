@@ -1,24 +1,27 @@
 /**
- * Tells whether the program has changed an ordinary file since the last scan, so that the answer to a `GET` need not wait for a
+ * Knows which ordinary files the program has changed since the last scan, so that the answer to a `GET` need not wait for a
  * look at all files. Linux queues its notice before the call that writes returns, and so before the program answers. That order
  * is why this uses `fs.watch` itself: chokidar reports later.
  */
-import { watch, type FSWatcher } from "node:fs";
-import { basename, join } from "node:path";
+import { lstatSync, watch, type FSWatcher } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { afterReading } from "../../shared/after-reading.ts";
+import { beginsWith, MAGIC, stateOf } from "./data/folder-files.ts";
 import { BESIDE, type ProgramFolder } from "./data/program-folder.ts";
 import { WORTHLESS } from "./process/misplaced-data.ts";
 
 /** All processes of a user share some thousands of watches. The folders nearest to the top get them. */
 const MAX_FOLDERS = 1000;
+const MAX_NAMES = 64;
 
-type Folder = Pick<ProgramFolder, "path" | "files" | "databases">;
+type Folder = Pick<ProgramFolder, "path" | "files" | "databases" | "see">;
 
 export class TouchedFiles {
   readonly #folder: Folder;
   /** By the path of their folder, which is empty or ends with `/`. `null`: the system has refused it. */
   readonly #watchers = new Map<string, FSWatcher | null>();
-  #isTouched = true;
+  /** `null`: any file may have changed. */
+  #names: Set<string> | null = null;
   #mayHaveOtherFolders = true;
   #isClosed = false;
 
@@ -26,22 +29,47 @@ export class TouchedFiles {
     this.#folder = folder;
   }
 
-  /** Includes what the program has done before the last thing that this host has read from it. */
-  async any(): Promise<boolean> {
+  /**
+   * Tells the folder of what the program has changed before the last thing that this host has read from it. Returns `false` if only
+   * a scan can do that.
+   */
+  async report(): Promise<boolean> {
     await new Promise<void>((resolve) => afterReading(resolve));
-    return this.#isTouched;
+    if (this.#names === null) return false;
+    const states = new Map<string, string>();
+    try {
+      if (![...this.#names].every((name) => this.#add(name, states))) return false;
+    } catch {
+      return false; // The scan meets the same error, and knows what it means.
+    }
+    if (states.size > 0) this.#folder.see(states);
+    this.#names.clear();
+    return true;
   }
 
-  /** Call it at once after each scan. */
+  /** Returns `false` for whatever has rules of its own: deleted files, folders, links and databases. */
+  #add(name: string, states: Map<string, string>): boolean {
+    const { path, files, databases } = this.#folder;
+    const file = join(path, name);
+    const state = stateOf(file);
+    if (state === null) return !files.has(name);
+    if (BESIDE.test(name) || files.has(`${dirname(name)}/`) || !lstatSync(file).isFile()) return false;
+    // Reading an open database under another name would release SQLite's locks.
+    if ([...databases.values()].some(({ inode }) => inode === state.inode) || beginsWith(file, MAGIC)) return false;
+    states.set(name, state.text);
+    return true;
+  }
+
+  /** Call it at once after each scan that has seen everything. */
   scanned(): void {
-    this.#isTouched = false;
+    this.#names = new Set();
     if (!this.#mayHaveOtherFolders || this.#isClosed) return;
     this.#mayHaveOtherFolders = false;
     for (const prefix of foldersOf(this.#folder)) {
       if (this.#watchers.has(prefix) || this.#watchers.size >= MAX_FOLDERS) continue;
       this.#watchers.set(prefix, this.#watch(prefix));
       // Nobody has watched it since the scan.
-      [this.#isTouched, this.#mayHaveOtherFolders] = [true, true];
+      [this.#names, this.#mayHaveOtherFolders] = [null, true];
     }
   }
 
@@ -57,7 +85,8 @@ export class TouchedFiles {
         const file = `${prefix}${name}`;
         // Marks show what happens to an open database.
         if (this.#folder.databases.has(file.replace(BESIDE, ""))) return;
-        this.#isTouched ||= !WORTHLESS.test(name ?? "");
+        if (name === null || this.#names?.size === MAX_NAMES) this.#names = null;
+        else if (!WORTHLESS.test(name)) this.#names?.add(file);
         if (event !== "rename") return;
         this.#mayHaveOtherFolders = true;
         // A watch stays with its folder, and another one may have that name by now.
@@ -70,6 +99,7 @@ export class TouchedFiles {
   }
 
   #forget(top: string): void {
+    this.#names = null;
     for (const [prefix, watcher] of this.#watchers) {
       if (!prefix.startsWith(top)) continue;
       watcher?.close();

@@ -114,6 +114,11 @@ export class ProgramFolder {
     this.#known = new Set([...this.#databases.keys(), ...files.keys()]);
   }
 
+  /** Takes the states of some new or changed files that are no databases, in the place of a `scan`. */
+  see(states: ReadonlyMap<string, string>): void {
+    this.#files = new Map([...this.#files, ...states]);
+  }
+
   get hasDatabase(): boolean {
     return this.#databases.size > 0;
   }

@@ -1,5 +1,6 @@
 /** What a program writes to ordinary files during a `GET` is in the mark before its answer leaves. */
-import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -67,7 +68,28 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
     for (const name of names) expect(await isSeen(() => appendFileSync(at(name), "2"))).toBe(true);
   });
 
-  test("the host does not look at all files for a log, or for a database that it has open", async () => {
+  test("the host knows the same as after a look at all files", async () => {
+    const changes = [
+      () => mkdirSync(at("empty")),
+      () => writeFileSync(at("empty/first"), "1"),
+      () => (writeFileSync(at("sessions/anna.1"), "22"), renameSync(at("sessions/anna.1"), at("sessions/anna"))),
+      () => symlinkSync("sessions/anna", at("link")),
+      () => execFileSync("mkfifo", [at("pipe")]),
+      () => Array.from({ length: 100 }, (_, number) => writeFileSync(at(`sessions/${number}`), "1")),
+      () => renameSync(at("sessions/anna"), at("empty/anna")),
+      () => rmSync(at("empty"), { recursive: true }),
+    ];
+    for (const change of changes) {
+      change();
+      await scanTouched();
+      const known = new Map(folder.files);
+      folder.scan();
+      expect(known).toEqual(folder.files);
+      await rest();
+    }
+  });
+
+  test("the host does not look at all files for a session, a log, or a database that it has open", async () => {
     const program = new DatabaseSync(at("app.db"));
     program.exec("create table t (a)");
     await rest();
@@ -75,6 +97,7 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
     program.exec("insert into t values (1)");
     appendFileSync(at("access.log"), "GET /");
     await scanTouched();
+    expect(await isSeen(() => appendFileSync(at("sessions/anna"), "2"))).toBe(true);
     expect(scan).not.toHaveBeenCalled();
     program.close();
   });
