@@ -32,6 +32,8 @@ import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts
 import type { PoolId } from "../../../shared/ids.ts";
 import type { ClusterSnapshot } from "./cluster-client.ts";
 
+export const ONLY_THERE = "is only for its own machine";
+
 type Unshown = "pools" | "sees" | "clockDeviationMs" | "health" | "reason" | "agrees";
 
 /** A proxy as it reports itself, or as others report it. */
@@ -188,7 +190,7 @@ export async function hiddenProxies(
   return new Map(
     silent
       .filter(({ id }) => !own.has(id))
-      .map(({ id, admin }) => [id, `its admin address ${formatAddress(admin)} is only for its own machine`]),
+      .map(({ id, admin }) => [id, `its admin address ${formatAddress(admin)} ${ONLY_THERE}`]),
   );
 }
 

@@ -7,7 +7,7 @@ import { exportedText, soleHostText } from "../../../shared/formats/revisions/po
 import { membersRemark, strangersHere, type MemberState } from "../../../shared/vault/members/member-states.ts";
 import { jobRemarks } from "../../../shared/wire/job-report.ts";
 import { programRemarks } from "../../../shared/wire/program-report.ts";
-import { isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
+import { isAsWanted, ONLY_THERE, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { SAID_THERE, rivalText } from "../../../proxy/status/address-view.ts";
 import { noSuccessorText } from "../cluster/no-successor.ts";
 import { roleText } from "./role-text.ts";
@@ -38,7 +38,10 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
   const { bold, yellow } = createColors(colours);
   const source = {
     proxies: "",
-    hosts: " (no proxy answers: reported by the hosts)",
+    hosts:
+      status.proxies.length > 0 && status.proxies.every(({ reason }) => reason?.includes(ONLY_THERE))
+        ? " (no proxy can be asked from this machine: reported by the hosts)"
+        : " (no proxy answers: reported by the hosts)",
     nobody: " (no node answers)",
   }[status.source];
   const tables = [poolTable(status, look), hostTable(status, look), proxyTable(status, look)];

@@ -275,6 +275,14 @@ describe("status", () => {
     expect(out).not.toContain("ECONNREFUSED");
   });
 
+  test("does not say that no proxy answers on a machine from which none can be asked", async () => {
+    const host = await listener({ "/health": { host: "host-1", version: "0.1.0", pools: [] } });
+    const file = configOf([await nobody()], [host]);
+    const elsewhere = `$&, advertise: "192.0.2.7:8080", gossip: "192.0.2.7:8090"`;
+    writeFileSync(file, readFileSync(file, "utf8").replace(/id: proxy-.*?admin: "127[^"]*"/, elsewhere));
+    expect((await status(file)).out).toContain("no proxy can be asked from this machine");
+  });
+
   test("names a proxy that does not answer, and believes the others", async () => {
     const file = configOf([await nobody(), await proxy()], [1]);
     const { code, out } = await status(file);
