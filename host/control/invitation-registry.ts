@@ -94,7 +94,10 @@ export class InvitationRegistry implements AcceptedKeys {
   #requireOpen(keyId: string): Invitation {
     const invitation = this.#invitations.get(keyId);
     if (invitation === undefined) throw refused("this host does not know it: make another token");
-    if (invitation.used !== null) throw refused(`it was used already, by ${invitation.used}`);
+    if (invitation.used !== null)
+      throw refused(
+        `it was used already, by ${invitation.used}. If that was an attempt of yours, run hotspare invite again`,
+      );
     if (this.#isExpired(invitation, 0)) throw refused("it has expired: make another token");
     if (!this.#options.keys.keyIds().includes(invitation.keyId))
       throw refused("the secret was replaced since: make another token");

@@ -3,7 +3,7 @@
  * registers the node. It writes nothing before all checks have passed. It keeps an existing file with the same contents
  * and rejects a different one. So an interrupted join can be repeated with another token.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -55,8 +55,11 @@ const DECISIONS = 10;
 /** Checks everything possible before the token is used. @throws {HotspareError} HS_CONFIG_…, HS_VAULT_…. */
 export async function preflight(options: Omit<JoinOptions, "onStep">, { env, clock }: CommandContext): Promise<void> {
   const { file, newcomer, token } = options;
-  const cluster = existsSync(file) ? loadConfig(file, env).cluster : token.cluster;
-  if (cluster !== token.cluster) throw occupied(file, `it belongs to the cluster ${cluster}`);
+  const present = existsSync(file) ? loadConfig(file, env) : null;
+  if (present !== null && present.cluster !== token.cluster)
+    throw occupied(file, `it belongs to the cluster ${present.cluster}`);
+  if (present !== null && ![...present.hosts, ...present.proxies].some(({ id }) => id === newcomer.id))
+    requireOwn(file);
   const directory = newcomer.host?.vault ?? null;
   if (directory === null) return;
   const vault = new ThreadedVault({ directory, clock });
@@ -68,6 +71,16 @@ export async function preflight(options: Omit<JoinOptions, "onStep">, { env, clo
   } finally {
     await vault.close();
   }
+}
+
+/** A new version of the file keeps its owner, and only root can give a file away. */
+function requireOwn(file: string): void {
+  const user = process.geteuid?.() ?? 0;
+  if (user === 0 || statSync(file).uid === user) return;
+  throw occupied(
+    file,
+    "it belongs to another user. Delete it, because join fetches the file, or give it to this user with chown",
+  );
 }
 
 /** The key of the vault comes with the secret, and `tryVault` uses both. */
@@ -100,7 +113,10 @@ export async function joinCluster(options: JoinOptions, context: CommandContext)
       return { config: loadConfig(file, context.env), made, revision };
     },
     keys,
-  );
+  ).catch((error: unknown) => {
+    context.warn("the token is used up: for another attempt, run hotspare invite again");
+    throw error;
+  });
 }
 
 const configIn = (text: string, file: string, { env }: CommandContext): Config =>

@@ -1,7 +1,7 @@
 /** A machine joins: the data that it receives, the files that it writes, when it refuses, and how it continues after an interruption. */
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, vi } from "vitest";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { Authority } from "../../certificates.ts";
@@ -183,7 +183,9 @@ describe("join is refused, and makes nothing,", () => {
     await cluster.join((await cluster.invite()).token);
     for (const name of filesOf(cluster)) rmSync(join(cluster.machine, name));
     const moved = ["--id", "host-d", "--listen", "127.0.0.1:7150", "--control", "127.0.0.1:7151"];
-    expect((await cluster.join((await cluster.invite()).token, ...moved)).err).toContain("HS_DECISION_REFUSED");
+    const { out, err } = await cluster.join((await cluster.invite()).token, ...moved);
+    expect(err).toContain("HS_DECISION_REFUSED");
+    expect(out + err).toContain("the token is used up");
     expect(filesOf(cluster)).toEqual([]);
   });
 
@@ -194,6 +196,17 @@ describe("join is refused, and makes nothing,", () => {
     write(foreign, cluster.machine, "hotspare.yaml");
     expect((await cluster.join(token)).err).toContain("cluster other");
     expect(textOf(cluster.machine, "hotspare.yaml")).toBe(foreign);
+    rmSync(join(cluster.machine, "hotspare.yaml"));
+    expect(await cluster.join(token)).toMatchObject({ code: 0 });
+  });
+
+  it("where a configuration of another user lies, without using the token up", async () => {
+    const cluster = await invitingCluster(folder);
+    const { token } = await cluster.invite();
+    write(textOf(cluster.config.file), cluster.machine, "hotspare.yaml");
+    const user = vi.spyOn(process, "geteuid").mockReturnValue(54_321);
+    const { err } = await cluster.join(token).finally(() => user.mockRestore());
+    expect(err).toContain("it belongs to another user. Delete it");
     rmSync(join(cluster.machine, "hotspare.yaml"));
     expect(await cluster.join(token)).toMatchObject({ code: 0 });
   });
