@@ -9,7 +9,7 @@ import type { NodeId, PoolId, Sha256 } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import { slot, type Slot } from "../../shared/position.ts";
 import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
-import type { BackupReport } from "../../shared/wire/backup-report.ts";
+import { oldestBackupMs, type BackupReport } from "../../shared/wire/backup-report.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import { backupHost, type Copier } from "../core/policy/backup-turn.ts";
 import type { StatusFileReader } from "../vault/host-status-files.ts";
@@ -41,6 +41,8 @@ interface Kept {
   triedMs: number;
   completeMs: number | null;
   problem: string | null;
+  /** From when on a first copy that has not ended counts as failed. Proxies judge later ones by their age. */
+  readonly lateMs: number;
   /** When the next restore on trial is due. */
   proofDueMs: number;
   proof: { readonly endedMs: number; readonly tookMs: number; readonly problem: string | null } | null;
@@ -56,6 +58,7 @@ const MAX_TEXT = 1024;
 /** Hosts look so often whose turn it is. Otherwise hosts that restart each day would never make a daily backup. */
 const LOOK_MS = 10_000;
 const RETRY_MS = 60_000;
+const ENDLESS = "it has not ended yet. Unless the pool is very large, check whether the place of the backup hangs";
 
 /** Returns a divisor of `every`, so that the host looks whenever a copy is due. */
 const lookMsOf = ({ everyMs }: BackupConfig): number => Math.floor(everyMs / Math.ceil(everyMs / LOOK_MS));
@@ -97,7 +100,7 @@ export class BackupKeeper {
   }
 
   async #copyAll(backup: BackupConfig, worker: Pick<BackupWorker, "copy">, signal: AbortSignal): Promise<void> {
-    const { to, key, keepMs, pools } = backup;
+    const { to, key, keepMs, everyMs, pools } = backup;
     const others = await this.#look();
     for (const report of this.#options.reports()) {
       const pool = report.pool as PoolId;
@@ -109,7 +112,7 @@ export class BackupKeeper {
       const kept = this.#kept.get(`${to} ${pool}`);
       const begins = kept === undefined;
       if (report.slot > 0 && (begins || isDue(kept, backup, this.#options.clock.monotonicMs())))
-        await this.#copy({ pool, upTo: slot(report.slot), keepMs, begins }, { to, key, worker, signal });
+        await this.#copy({ pool, upTo: slot(report.slot), keepMs, begins }, { to, key, everyMs, worker, signal });
       signal.throwIfAborted();
     }
     this.#tell();
@@ -117,14 +120,24 @@ export class BackupKeeper {
 
   async #copy(
     request: Omit<Parameters<BackupWorker["copy"]>[0], "configHash">,
-    { to, key, worker, signal }: BackupPlace & { worker: Pick<BackupWorker, "copy">; signal: AbortSignal },
+    {
+      to,
+      key,
+      everyMs,
+      worker,
+      signal,
+    }: BackupPlace & { everyMs: number; worker: Pick<BackupWorker, "copy">; signal: AbortSignal },
   ): Promise<void> {
     const { clock, log } = this.#options;
     const { pool } = request;
     const name = `${to} ${pool}`;
     const beganMs = clock.monotonicMs();
     const fresh = { pool, to: placeText(to), triedMs: beganMs, completeMs: null, problem: null, proof: null };
-    const kept: Kept = this.#kept.get(name) ?? { ...fresh, proofDueMs: beganMs + FIRST_PROOF_MS };
+    const kept: Kept = this.#kept.get(name) ?? {
+      ...fresh,
+      lateMs: beganMs + oldestBackupMs(everyMs),
+      proofDueMs: beganMs + FIRST_PROOF_MS,
+    };
     kept.triedMs = beganMs;
     this.#kept.set(name, kept);
     try {
@@ -204,11 +217,11 @@ export class BackupKeeper {
 
   #tell(): void {
     const nowMs = this.#options.clock.monotonicMs();
-    const reports = [...this.#kept.values()].map(({ pool, to, completeMs, problem, proof }): BackupReport => ({
+    const reports = [...this.#kept.values()].map(({ pool, to, completeMs, problem, proof, lateMs }): BackupReport => ({
       pool,
       to: to.slice(0, MAX_TEXT),
       ageMs: completeMs === null ? null : nowMs - completeMs,
-      problem: problem && problem.slice(0, MAX_TEXT),
+      problem: problem?.slice(0, MAX_TEXT) ?? (completeMs === null && nowMs > lateMs ? ENDLESS : null),
       ...(proof !== null && {
         proof: {
           ageMs: nowMs - proof.endedMs,

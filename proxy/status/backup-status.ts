@@ -2,12 +2,10 @@
 import type { BackupConfig } from "../../shared/config/settings/config.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { placeText } from "../../shared/vault/place-text.ts";
+import { oldestBackupMs } from "../../shared/wire/backup-report.ts";
 import type { HostReport } from "../../shared/wire/reports.ts";
 import type { BackupStatus } from "./status-view.ts";
 import { spanText } from "../../shared/runtime/output/time-text.ts";
-
-/** A copy may take a while, and another host may have to begin it. */
-const PATIENCE_MS = 120_000;
 
 export function backupStatus(
   configured: readonly BackupConfig[],
@@ -28,7 +26,7 @@ export function backupStatus(
         const [newest = { pool, to, ageMs: null, problem: null }] = reported
           .filter((one) => one.pool === pool && one.to === to)
           .toSorted((one, other) => (one.ageMs ?? Infinity) - (other.ageMs ?? Infinity));
-        const isOld = newest.ageMs !== null && newest.ageMs > 2 * everyMs + PATIENCE_MS;
+        const isOld = newest.ageMs !== null && newest.ageMs > oldestBackupMs(everyMs);
         return { ...newest, isLate: isOld || newest.problem !== null || (newest.proof?.problem ?? null) !== null };
       })
       .concat(unknown.map((pool) => ({ pool, ...none })));

@@ -14,3 +14,9 @@ export const BackupReport = Type.Object({
   proof: Type.Optional(Type.Object({ ageMs: Millis, tookMs: Millis, problem: orNull(Text) })),
 });
 export type BackupReport = Static<typeof BackupReport>;
+
+/** A copy may take a while, and another host may have to begin it. */
+const PATIENCE_MS = 120_000;
+
+/** Returns the age above which a backup is late. */
+export const oldestBackupMs = (everyMs: number): number => 2 * everyMs + PATIENCE_MS;

@@ -21,9 +21,10 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   const other = { tick: 0, role: "standby", isAlive: true };
   const claim = { slot: 5, hash: "0".repeat(64) };
   const proofs: (() => void)[] = [];
-  const place = { isFull: false };
+  const place = { isFull: false, hangs: false };
   const copy = async (request: BackupRequest): Promise<BackupRequest["upTo"]> => {
     asked.push(request);
+    if (place.hangs) await new Promise(() => undefined);
     if (place.isFull) throw new Error("the disk is full");
     return request.upTo;
   };
@@ -81,6 +82,17 @@ test("a host makes a daily backup soon after its start, repeats one that failed,
   expect(asked).toHaveLength(2);
   await clock.pass(60 * EVERY_MS);
   expect(asked).toHaveLength(3);
+  keeper.stop();
+});
+
+test("a first copy that hangs counts as failed when a later one would be late", async () => {
+  const { keeper, clock, other, place, told } = keeperOf("standby");
+  other.role = "primary";
+  place.hangs = true;
+  await clock.pass(3 * EVERY_MS);
+  expect(told()).toMatchObject([{ ageMs: null, problem: null }]);
+  await clock.pass(2 * EVERY_MS);
+  expect(told()).toMatchObject([{ ageMs: null, problem: expect.stringContaining("has not ended") }]);
   keeper.stop();
 });
 
