@@ -395,6 +395,6 @@ class ProxyNode {
   }
 
   #service(): Service {
-    return serviceOf(this.#state, this.#options.id, this.#traffic.workers().serving > 0, this.#config.tls);
+    return serviceOf(this.#state, this.#options.id, this.#traffic.workers(), this.#config.tls, this.#peers());
   }
 }

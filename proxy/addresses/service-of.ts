@@ -4,6 +4,7 @@ import type { NodeId } from "../../shared/ids.ts";
 import { exclusionReason } from "../../shared/formats/revisions/decisions.ts";
 import { READY_MS, type Writer } from "../core/addresses/holder-state.ts";
 import type { HostHealth } from "../core/health/host-health.ts";
+import type { PeerProxy } from "../core/failover/peer-opinions.ts";
 import { allPoolsRouted, type ProxyState } from "../core/step.ts";
 import { isShutOut, type ProxyStatus } from "../status/proxy-status.ts";
 import type { Service } from "./address-keeper.ts";
@@ -11,8 +12,9 @@ import type { Service } from "./address-keeper.ts";
 export function serviceOf(
   state: ProxyState,
   self: NodeId,
-  accepts: boolean,
+  { serving }: { readonly serving: number },
   tls: Pick<Config["tls"], "data">,
+  peers: readonly PeerProxy[],
 ): Service {
   const routed = new Set([...state.routes.values()].flatMap((route) => route?.host ?? []));
   const writers = [...routed].flatMap((host) => writerOf(state.hosts.get(host)) ?? []);
@@ -20,16 +22,29 @@ export function serviceOf(
   // Where only short messages get through, a proxy hears the others, but not that another host has taken over.
   const isStranded = writer !== null && !writer.writes && state.seenMs - writer.wroteMs >= READY_MS;
   const isRefused = isShutOut(state.own, tls);
+  // Some clients ignore certificates, so it matters only while another proxy has a better one.
+  const isWorse =
+    showsExpired(state.own) &&
+    peers.some(({ isSilent, content }) => !isSilent && content !== null && !showsExpired(content));
   const trusted = [...routed].filter((host) => (state.hosts.get(host)?.rejectedMs ?? null) === null).length;
   return {
-    accepts,
+    accepts: serving > 0,
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: trusted > 0 && !isRefused,
-    allRouted: allPoolsRouted(state) && !isStranded && !isRefused && trusted === routed.size,
+    allRouted: allPoolsRouted(state) && !isStranded && !isRefused && !isWorse && trusted === routed.size,
     writer,
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };
 }
+
+const EXPIRED = /^(?:tls\.\w+\.cert, )*tls\.public\.cert[,:].*the certificate of .* expired on /;
+
+/** A proxy whose clock is wrong may only believe so. */
+const showsExpired = ({
+  certificates = [],
+  quarantined,
+}: Partial<Pick<ProxyState["own"], "certificates" | "quarantined">>): boolean =>
+  !quarantined && certificates.some(({ reason }) => EXPIRED.test(reason));
 
 function writerOf(health: HostHealth | undefined): Writer | null {
   if (health === undefined) return null;

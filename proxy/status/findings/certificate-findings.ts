@@ -59,7 +59,8 @@ export function certificateFindings(
   const isKnown = all.some((one) => one.isRejected && !isOfTrial(one));
   const rejected = all.filter((one) => one.isRejected && (!isOfTrial(one) || (!isKnown && isHidden(one))));
   const isCause = rejected.length > 0 && pools.some(({ state }) => state === "waiting");
-  const now = finding(rejected, "Nodes reject a certificate.", around);
+  const who = rejected.every(({ reason }) => reason.startsWith("tls.public.cert:")) ? "Clients" : "Nodes";
+  const now = finding(rejected, `${who} reject a certificate.`, around);
   const soon = finding(expiring, "A certificate needs attention.", around);
   const orders = ordersOf(issued, around);
   const ended = orders.filter(({ tone }) => tone === "bad");

@@ -6,13 +6,14 @@ import { A, primary, SELF, World } from "../core/world.ts";
 
 type Probe = HostReport["probe"];
 
+const SERVING = { serving: 1 };
 const LATE = { ok: false, latencyMs: 1, reason: "a write has not returned for more than 2000 ms" };
 
 /** Returns the service of a proxy whose primary has just reported this. */
 function serviceWith(probe: Probe): ReturnType<typeof serviceOf> & { readonly nowMs: number } {
   const world = new World().atWork().after(20_000);
   world.heard(A, primary(A, 1, { probe }));
-  return { ...serviceOf(world.state, SELF, true, { data: null }), nowMs: world.nowMs };
+  return { ...serviceOf(world.state, SELF, SERVING, { data: null }, []), nowMs: world.nowMs };
 }
 
 it("a proxy whose primary writes has a writer", () => {
@@ -36,7 +37,10 @@ it("a proxy is worse off than others when its primary could not write for long, 
 });
 
 it("a proxy without a primary has no writer", () => {
-  expect(serviceOf(new World().state, SELF, true, { data: null })).toMatchObject({ writer: null, someRouted: false });
+  expect(serviceOf(new World().state, SELF, SERVING, { data: null }, [])).toMatchObject({
+    writer: null,
+    someRouted: false,
+  });
 });
 
 it("a proxy whose certificate hosts refuse has no route for addresses, although its heartbeats go on", () => {
@@ -44,12 +48,28 @@ it("a proxy whose certificate hosts refuse has no route for addresses, although 
   const reason = "tls.data.cert: the certificate of CN=m expired on 2026-01-01T00:00:00.000Z";
   const expired = { ...state, own: { ...state.own, certificates: [{ reason, isRejected: true }] } };
   const routedWith = (ca: string | null): readonly boolean[] => {
-    const { someRouted, allRouted } = serviceOf(expired, SELF, true, { data: { cert: "c", key: "k", ca } });
+    const { someRouted, allRouted } = serviceOf(expired, SELF, SERVING, { data: { cert: "c", key: "k", ca } }, []);
     return [someRouted, allRouted];
   };
   // Without a CA hosts ask for no certificate.
   expect([routedWith("ca.crt"), routedWith(null)]).toEqual([
     [false, false],
+    [true, true],
+  ]);
+});
+
+it("a proxy whose certificate for clients has expired is worse off only than a living one with a valid certificate", () => {
+  const { state } = new World().atWork();
+  const reason = "tls.public.cert: the certificate of CN=m expired on 2026-01-01T00:00:00.000Z";
+  const own = { ...state.own, certificates: [{ reason, isRejected: true }] };
+  const beside = (content: object, isSilent = false): readonly boolean[] => {
+    const peers = [{ proxy: SELF, isSilent, content: content as never }];
+    const { someRouted, allRouted } = serviceOf({ ...state, own }, SELF, SERVING, { data: null }, peers);
+    return [someRouted, allRouted];
+  };
+  expect([beside(state.own), beside(state.own, true), beside(own)]).toEqual([
+    [true, false],
+    [true, true],
     [true, true],
   ]);
 });
