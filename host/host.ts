@@ -12,6 +12,7 @@ import { startBackups } from "./node/start-backups.ts";
 import { warmUpLater } from "./node/warm-up-later.ts";
 import { randomId, type BootId, type NodeId } from "../shared/ids.ts";
 import { otherHosts, type Decisions } from "../shared/formats/revisions/decisions.ts";
+import { ownNode } from "../shared/live-config/own-node.ts";
 import type { Log } from "../shared/log.ts";
 import { dataFailure } from "../shared/vault/data-failure.ts";
 import { placeLabel, vaultPlaceOf } from "../shared/vault/vault-place.ts";
@@ -388,12 +389,8 @@ class HostStart {
   }
 }
 
-function hostConfig({ config, id }: HostOptions): HostConfig {
-  const own = config.hosts.find((host) => host.id === id);
-  if (own) return own;
-  const known = config.hosts.map((host) => host.id).join(", ");
-  throw new HotspareError("HS_USAGE", { reason: `${config.file} has no host ${id}; it has ${known}` });
-}
+const hostConfig = ({ config: { hosts, file }, id }: HostOptions): HostConfig =>
+  ownNode(hosts, { kind: "host", id, file });
 
 async function closeAll(closers: Closer[]): Promise<void> {
   for (let close = closers.pop(); close; close = closers.pop()) await close();

@@ -1,7 +1,7 @@
 /** Derives the rules of a proxy's core from the configuration. */
 import type { Config, ProxyConfig } from "../shared/config/settings/config.ts";
-import { HotspareError } from "../shared/errors.ts";
 import type { NodeId } from "../shared/ids.ts";
+import { ownNode } from "../shared/live-config/own-node.ts";
 import type { PoolRules } from "./core/failover/decide-takeover.ts";
 import { gossipRules } from "./core/gossip/gossip-state.ts";
 import type { Rules } from "./core/step.ts";
@@ -34,7 +34,5 @@ export const voteWaitMs = ({ health }: Pick<Config, "health">): number => 2 * he
 
 /** @throws {HotspareError} HS_USAGE if the configuration has no such proxy. */
 export function ownEntry({ proxies, file }: Config, self: NodeId): ProxyConfig {
-  const own = proxies.find(({ id }) => id === self);
-  if (own === undefined) throw new HotspareError("HS_USAGE", { reason: `${file} has no proxy ${self}` });
-  return own;
+  return ownNode(proxies, { kind: "proxy", id: self, file });
 }

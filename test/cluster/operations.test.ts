@@ -160,7 +160,9 @@ test("node remove: the host has no part any more, cannot start again, and leaves
     await nodes.command("switchover");
     expect(await scenario.settled({ standbys: 1 })).toBe(other);
     await until(async () => !(await nodes.hints()).some((name) => name.startsWith(`${gone}.`)), PATIENCE);
-    expect(await refusal(scenario, "host", "--id", gone)).toContain(`has no host ${gone}`);
+    expect(await refusal(scenario, "host", "--id", gone)).toMatch(
+      new RegExp(`has no host ${gone};.*doctor prints the entry`),
+    );
   }));
 
 const knowsMaintenance = (status: Status | null): boolean => status !== null && status.maintenance !== null;
