@@ -72,6 +72,8 @@ function problemAbove(folder: string, user: User, who: string): string | null {
   if (above !== null) return above;
   const found = statSync(parent, { throwIfNoEntry: false });
   if (found === undefined) return null;
+  if (found.uid === ROOT && (found.mode & 0o777) === 0)
+    return `${parent} has mode 0000, as systemd shows a folder that it hides from a service${CURE}name a folder below /var/lib/hotspare in the configuration`;
   if (!may(found, ENTER, user)) return `${owned(parent, found, user, who)}${CURE}chmod o+x ${quoted(parent)}`;
   if (statSync(folder, { throwIfNoEntry: false }) !== undefined || may(found, WRITE, user)) return null;
   const cure = `mkdir -m 700 ${quoted(folder)} && chown ${idsOf(user)} ${quoted(folder)}`;

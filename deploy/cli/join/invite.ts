@@ -8,7 +8,7 @@ import { invitationToken } from "../../../shared/signature/invitation-key.ts";
 import { messageKey } from "../../../shared/signature/message-key.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { unreachableError } from "../cluster/cluster-client.ts";
-import type { CommandContext, CommandOptions } from "../terminal/command.ts";
+import { INSTALLED, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { formatJoinToken } from "./join-token.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
@@ -39,8 +39,14 @@ async function run(client: ClusterClient, options: InviteOptions, context: Comma
   const address = formatAddress(host.control);
   if (options.json) return context.print(JSON.stringify({ token, host: host.id, address, lifeMs }));
   context.print(`On the new machine, within ${formatDuration(lifeMs)}:
-  hotspare join ${address} --token ${token} --id <name> --listen <address> --control <address>
+  ${joinCommand(`${address} --token ${token}`, client.config.file)}
 The token works once, and gives access to the cluster's secret. Keep it to yourself.`);
+}
+
+/** Under the shipped units a host can write nowhere else. */
+export function joinCommand(invitation: string, file: string): string {
+  const command = `hotspare join ${invitation} --id <name> --listen <address> --control <address>`;
+  return file === INSTALLED ? `sudo -u hotspare ${command} --config ${file} --data /var/lib/hotspare/<name>` : command;
 }
 
 export interface Invitation {

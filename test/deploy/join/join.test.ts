@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, describe, expect, it, vi } from "vitest";
+import { joinCommand } from "../../../deploy/cli/join/invite.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { Authority } from "../../certificates.ts";
@@ -21,6 +22,12 @@ const filesOf = ({ machine }: InvitingCluster): readonly string[] =>
 
 const ENTRY = (machine: string): string =>
   `  - { id: host-d, listen: "127.0.0.1:7130", control: "127.0.0.1:7131", data: ${machine}/data/host-d }\n`;
+
+it("the invitation of an installed cluster names the user, the file and a folder to which the unit may write", () => {
+  expect(joinCommand("a:1 --token t", "/etc/hotspare/hotspare.yaml")).toMatch(
+    /^sudo -u hotspare hotspare join a:1 .* --config \/etc\/hotspare\/hotspare.yaml --data \/var\/lib\/hotspare\/<name>$/,
+  );
+});
 
 describe("a machine that joins", () => {
   it("has the configuration with its own entry, the secret for its owner alone, and is registered", async () => {

@@ -41,6 +41,11 @@ describe.skipIf(process.geteuid?.() !== 0)("the reason why a node may not use it
     },
   );
 
+  it("a data folder behind one that systemd hides gets no advice to open that", () => {
+    chmodSync(top, 0);
+    expect(accessProblem(data, { user: NODE })).toMatch(/systemd .* name a folder below \/var\/lib\/hotspare/);
+  });
+
   it("a data folder that the node may not read, although it owns it, needs another mode", () => {
     chmodSync(data, 0o500);
     expect(accessProblem(data, { user: NODE })).toMatch(new RegExp(`${CURE}chmod -R u\\+rwX ${data}$`));
