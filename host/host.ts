@@ -225,9 +225,11 @@ class HostStart {
       (control) => control.probe({ ok: false, ageMs: clock.monotonicMs() - this.#startedMs, latencyMs: 0, reason }),
       () => undefined,
     );
-    if (reason !== this.#missing)
+    // Each attempt names another temporary file.
+    const cause = reason.replaceAll(/[0-9a-f]{16,}/g, "");
+    if (cause !== this.#missing)
       log.warn({ vault: placeLabel(this.#vaultPlace), reason }, "the host waits for its vault");
-    this.#missing = reason;
+    this.#missing = cause;
   }
 
   #others(): readonly NodeId[] {

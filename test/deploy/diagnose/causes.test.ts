@@ -286,3 +286,14 @@ test.each(["UNIQUE constraint failed", "its text was changed after it ran"])(
     expect(findings.find(({ text }) => text.includes(reason))?.mend).toContain("its `replaces`");
   },
 );
+
+test.each([
+  ["pools[three]", false],
+  ["vault.directory", true],
+])("a host that waits for its vault and differs in %s has another configuration: %s", (key, isNamed) => {
+  const probe = { ok: false, ageMs: 1, latencyMs: 0, reason: "EROFS" };
+  const waiting = { ...standby, report: report({ configHash: "other", pools: [], probe }) };
+  const differences = new Map([[standby.host.id, [{ key, runs: "a", file: "b" }]]]);
+  const found = JSON.stringify(diagnose(facts({ hosts: [primary, waiting], differences })));
+  expect(found.includes("run with another configuration")).toBe(isNamed);
+});

@@ -2,6 +2,7 @@
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
+import { vaultWaitOf } from "../../../../shared/wire/eligibility.ts";
 import { hasOtherPools } from "../../cluster/cluster-status.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
@@ -68,7 +69,11 @@ const undeletedNodes = ({ config, undeleted = [] }: DoctorFacts): readonly Findi
 
 function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;
-  const hosts = respondingHosts(facts);
+  // A host that waits for its vault does not know what commands have added. Only another vault in its file says something.
+  const hosts = respondingHosts(facts).filter(
+    ({ host, report }) =>
+      vaultWaitOf(report) === null || facts.differences.get(host.id)?.some(({ key }) => key.includes("vault")),
+  );
   const known = [
     ...hosts.map(({ host: { id }, report: { configHash, pendingRestart } }) => ({ id, configHash, pendingRestart })),
     ...status.proxies,
