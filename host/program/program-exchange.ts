@@ -3,10 +3,12 @@ import {
   IncomingMessage,
   request as send,
   type Agent,
+  type ClientRequest,
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
 } from "node:http";
-import { pipeline } from "node:stream";
+import { Socket } from "node:net";
+import { finished } from "node:stream";
 import type { Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
 import { isReservedHeader } from "../../shared/wire/headers.ts";
@@ -77,14 +79,47 @@ export function forward(
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const headers = { ...endToEnd(raw.headers), ...own };
-    const sent = send({ ...to, host: "127.0.0.1", method: raw.method, path: raw.url, headers });
+    const place = { host: "127.0.0.1", port: to.port };
+    const way =
+      body instanceof IncomingMessage
+        ? { createConnection: () => new UploadSocket().setNoDelay().connect(place) }
+        : { agent: to.agent };
+    const sent = send({ ...place, ...way, method: raw.method, path: raw.url, headers });
     sent.on("error", reject);
     sent.on("response", resolve);
-    // If the client breaks a long body off, so does this request.
-    if (body instanceof IncomingMessage) pipeline(body, sent, () => undefined);
+    if (body instanceof IncomingMessage) passBody(body, sent);
     else sent.end(body);
   });
 }
+
+/** What the program does not take is read all the same: the next request of the proxy follows it on that connection. */
+function passBody(body: IncomingMessage, sent: ClientRequest): void {
+  // If the client breaks the body off, so does this request.
+  finished(body, (error) => void (error && sent.destroy(error)));
+  sent.once("response", (response) => response.once("end", () => sent.destroy()));
+  sent.once("close", () => body.unpipe(sent).resume());
+  body.pipe(sent);
+}
+
+type Written = (error?: Error | null) => void;
+
+/** A program may answer and close before it has read a long body. A failed write would end the socket before the answer is read. */
+class UploadSocket extends Socket {
+  override _write(chunk: unknown, encoding: BufferEncoding, done: Written): void {
+    // oxlint-disable-next-line no-underscore-dangle -- the name is that of Node.js
+    super._write(chunk, encoding, unlessClosed(done));
+  }
+
+  override _writev(chunks: { chunk: unknown; encoding: BufferEncoding }[], done: Written): void {
+    // oxlint-disable-next-line no-underscore-dangle -- the name is that of Node.js
+    super._writev?.(chunks, unlessClosed(done));
+  }
+}
+
+const unlessClosed =
+  (done: Written): Written =>
+  (error) =>
+    done(error && "code" in error && (error.code === "EPIPE" || error.code === "ECONNRESET") ? null : error);
 
 /**
  * Returns the whole body if it is short and comes at once. Such an answer leaves in one piece, with its length: the proxy

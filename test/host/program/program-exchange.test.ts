@@ -1,0 +1,45 @@
+/** A server answers before it has read a long body, as when a session has expired. */
+import { once } from "node:events";
+import { Agent, createServer, request, type IncomingMessage, type Server } from "node:http";
+import { createServer as createRawServer, type AddressInfo, type Server as RawServer } from "node:net";
+import { text } from "node:stream/consumers";
+import { expect, onTestFinished, test } from "vitest";
+import { forward, receivedBody } from "../../../host/program/program-exchange.ts";
+
+const REFUSAL = "HTTP/1.1 401 Unauthorized\r\ncontent-length: 6\r\n\r\nlog in";
+
+async function portOf(server: Server | RawServer): Promise<number> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+const rawServer = (then: "destroy" | "pause"): RawServer =>
+  createRawServer((socket) => {
+    onTestFinished(() => void socket.destroy());
+    socket.on("error", () => undefined).once("data", () => socket.pause().write(REFUSAL, () => socket[then]()));
+  });
+
+test.each([
+  ["is one of Node.js", () => createServer((_, response) => response.writeHead(401).end("log in"))],
+  ["resets the connection", () => rawServer("destroy")],
+  ["stops reading", () => rawServer("pause")],
+])(
+  "the client gets the answer of a server that %s, and the proxy's connection serves the next one",
+  async (_, server) => {
+    const to = { port: await portOf(server()), agent: new Agent() };
+    const host = createServer((raw, response) => {
+      void receivedBody(raw)
+        .then(async (body) => await text(await forward({ raw, body }, to)))
+        .catch(String)
+        .then((answer) => response.end(answer));
+    });
+    const proxy = { port: await portOf(host), host: "127.0.0.1", agent: new Agent({ keepAlive: true, maxSockets: 1 }) };
+    onTestFinished(() => proxy.agent.destroy());
+    for (const bytes of [3e6, 1, 2e7, 1, 1e6, 1]) {
+      const sent = request({ ...proxy, method: "POST" }).end(Buffer.alloc(bytes));
+      const [[response]] = await Promise.all([once(sent, "response"), once(sent, "finish")]);
+      expect(await text(response as IncomingMessage)).toBe("log in");
+    }
+  },
+);
