@@ -31,7 +31,7 @@ import { connectionError, type RunningProgram } from "./running-program.ts";
 import { programStarts } from "./tables/program-starts.ts";
 import { replacedBlocks } from "./tables/replaced-blocks.ts";
 import { programParts } from "./tables/program-parts.ts";
-import { programTables } from "./tables/program-tables.ts";
+import { programTables, programTimes } from "./tables/program-tables.ts";
 import { findAnswer, type StoredAnswer } from "./tables/stored-answers.ts";
 
 export interface ProgramAppOptions {
@@ -61,7 +61,7 @@ export function programApp(options: ProgramAppOptions): ProgramApp {
   let answers: ProgramAnswers | null = null;
   return {
     name: "run",
-    schema: [programTables, programStarts, replacedBlocks, jobTables, fileTables, programParts],
+    schema: [programTables, programStarts, replacedBlocks, jobTables, fileTables, programParts, programTimes],
     register: (app, { pool }) => {
       const own = new ProgramAnswers(options, pool);
       answers = own;

@@ -19,7 +19,7 @@ import { DatabaseSync } from "node:sqlite";
 import { zstdDecompressSync } from "node:zlib";
 import type { Db, Row } from "../../store/sqlite/db.ts";
 import { overwritePages } from "./overwrite-pages.ts";
-import { isEmptyFile, stateOf } from "./folder-files.ts";
+import { isEmptyFile, setTime, stateOf } from "./folder-files.ts";
 import type { Database } from "./changed-database.ts";
 import { ProgramFolder } from "./program-folder.ts";
 import { hasPartsOf } from "../tables/program-parts.ts";
@@ -201,7 +201,8 @@ function wholeFile(db: Db, path: string, { bytes, block_bytes: blockBytes }: Row
  * Returns the state of the file with the content of `copy`, which is a file or its bytes: what the program writes from then
  * on has another one. Keeps the file itself, because the program may have it open, to append to it.
  */
-function overwrite(file: string, copy: string | Buffer, { bytes, mode }: Row): string {
+function overwrite(file: string, copy: string | Buffer, row: Row): string {
+  const { bytes, mode } = row;
   mkdirSync(dirname(file), { recursive: true });
   const source = typeof copy === "string" ? openSync(copy, "r") : null;
   const descriptor = openSync(file, constants.O_RDWR | constants.O_CREAT);
@@ -225,7 +226,7 @@ function overwrite(file: string, copy: string | Buffer, { bytes, mode }: Row): s
       fchmodSync(descriptor, Number(mode));
       // The clock of a file system stands still for milliseconds.
       const { atimeMs, mtimeMs } = fstatSync(descriptor);
-      futimesSync(descriptor, atimeMs / SECOND_MS, mtimeMs / SECOND_MS - 1);
+      if (!setTime(descriptor, row)) futimesSync(descriptor, atimeMs / SECOND_MS, mtimeMs / SECOND_MS - 1);
       const state = stateOf(file);
       if (state !== null && write()) return state.text;
     }

@@ -4,6 +4,7 @@ import {
   constants,
   existsSync,
   fstatSync,
+  futimesSync,
   lstatSync,
   openSync,
   readSync,
@@ -12,6 +13,7 @@ import {
   type Dirent,
 } from "node:fs";
 import { join } from "node:path";
+import type { Row } from "../../store/sqlite/db.ts";
 import { FILE_BLOCK_BYTES, type FileChange } from "../tables/program-tables.ts";
 import { linkOf } from "../../../shared/local-files.ts";
 
@@ -89,8 +91,8 @@ export function readFile(folder: string, path: string): ChangedFile | null {
   const empty = { path, blockBytes: FILE_BLOCK_BYTES, bytes: 0, mode: 0, link: linkOf(join(folder, path)), blocks: [] };
   if (path.endsWith("/") || empty.link !== null) return empty;
   return withFile(join(folder, path), (descriptor) => {
-    const { size, mode } = fstatSync(descriptor);
-    const large = { ...empty, bytes: size, mode: mode & MODE_BITS };
+    const { size, mode, mtimeMs } = fstatSync(descriptor);
+    const large = { ...empty, bytes: size, mode: mode & MODE_BITS, modifiedUs: microsecondsOf(mtimeMs) };
     if (size > WHOLE_BYTES) return { ...large, blocks: blocksOf(join(folder, path), size) };
     const bytes = Buffer.alloc(size);
     readSync(descriptor, bytes, 0, bytes.length, 0);
@@ -98,8 +100,19 @@ export function readFile(folder: string, path: string): ChangedFile | null {
       const at = index * FILE_BLOCK_BYTES;
       return [index + 1, bytes.subarray(at, at + FILE_BLOCK_BYTES)] as const;
     });
-    return { ...empty, bytes: bytes.length, mode: mode & MODE_BITS, blocks };
+    return { ...large, blocks };
   });
+}
+
+/** Node.js takes a negative time for now, and a pool holds no larger number. */
+const microsecondsOf = (ms: number): number => Math.min(Math.max(0, Math.round(ms * 1000)), Number.MAX_SAFE_INTEGER);
+
+/** Gives a file the time that its row in the pool has. Returns whether it has one. */
+export function setTime(descriptor: number, { modified_us: us = null }: Row): boolean {
+  // Half a microsecond more, because the system cuts the rest off.
+  const seconds = (Number(us) + 0.5) / 1e6;
+  if (us !== null) futimesSync(descriptor, seconds, seconds);
+  return us !== null;
 }
 
 function* blocksOf(file: string, size: number): Generator<readonly [number, Buffer]> {

@@ -31,7 +31,7 @@ import { blocksAfter, partsAfter, type BlockPlace } from "../tables/program-part
 import { filesOf, versionOf } from "../tables/program-tables.ts";
 import { differentFiles } from "./different-files.ts";
 import { MissingParts, type PartSource } from "./missing-parts.ts";
-import { filesBelow } from "./folder-files.ts";
+import { filesBelow, setTime } from "./folder-files.ts";
 import { writeAll } from "../../../shared/vault/directory/write-all.ts";
 
 /** Names the folder of the program for which the pool has data. */
@@ -129,7 +129,8 @@ export class PublishedFolder {
       const at = (Number(number) - 1) * Number(row["block_bytes"]);
       writeAll(descriptor, zstdDecompressSync(data as Uint8Array), at);
     }
-    for (const [path, { bytes, version: changed, mode, link }] of files) {
+    for (const [path, row] of files) {
+      const { bytes, version: changed, mode, link } = row;
       if (Number(changed) <= this.#version) continue;
       if (path.endsWith("/")) {
         mkdirSync(join(this.#path, path), { recursive: true });
@@ -145,6 +146,7 @@ export class PublishedFolder {
       open.set(path, descriptor);
       ftruncateSync(descriptor, Number(bytes));
       fchmodSync(descriptor, Number(mode));
+      setTime(descriptor, row);
     }
     for (const descriptor of open.values()) closeSync(descriptor);
     this.#known = new Set(files.keys());

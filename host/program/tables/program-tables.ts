@@ -45,6 +45,12 @@ export const programTables: SchemaEntry = {
   `,
 };
 
+/** Programs sort their files by time, and delete the oldest. */
+export const programTimes: SchemaEntry = {
+  id: "hotspare-program-times-1",
+  sql: "alter table program_files add column modified_us integer",
+};
+
 /** Blocks of files that are no databases. Pages of databases are smaller. */
 export const FILE_BLOCK_BYTES = 256 * 1024;
 
@@ -57,6 +63,8 @@ export interface FileChange {
   readonly mode: number;
   /** Where a symbolic link leads; `null`: it is none. */
   readonly link: string | null;
+  /** Its time of modification, in microseconds since 1970. Only ordinary files have one. */
+  readonly modifiedUs?: number;
 }
 
 /** The last complete version; 0: the pool has none yet. */
@@ -73,9 +81,9 @@ export function completeVersion(
   version: number,
   { changed, deleted }: { readonly changed: readonly FileChange[]; readonly deleted: readonly string[] },
 ): void {
-  const insert = "insert or replace into program_files values (?, ?, ?, ?, ?, ?)";
-  for (const { path, blockBytes, bytes, mode, link } of changed)
-    db.prepare(insert).run(path, blockBytes, bytes, version, mode, link);
+  const insert = "insert or replace into program_files values (?, ?, ?, ?, ?, ?, ?)";
+  for (const { path, blockBytes, bytes, mode, link, modifiedUs = null } of changed)
+    db.prepare(insert).run(path, blockBytes, bytes, version, mode, link, modifiedUs);
   for (const path of deleted) db.prepare("delete from program_files where path = ?").run(path);
   db.prepare("insert or replace into program_state values (1, ?)").run(version);
 }
@@ -100,8 +108,8 @@ export function deleteBlocks(db: Db, chosen: string, keys: readonly (number | st
   return found.length === DELETED_AT_ONCE;
 }
 
-export const filesOf = (db: Db): readonly Row[] =>
-  db.prepare("select path, block_bytes, bytes, version, mode, link from program_files").all();
+/** An earlier state lacks `modified_us`. */
+export const filesOf = (db: Db): readonly Row[] => db.prepare("select * from program_files").all();
 
 /** Which blocks changed after a version. */
 export const numbersAfter = (db: Db, version: number): readonly Row[] =>

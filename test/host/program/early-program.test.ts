@@ -9,7 +9,13 @@ import type { Consistency } from "../../../host/commit/pool-access.ts";
 import { EarlyProgram, type StartedProgram } from "../../../host/program/early-program.ts";
 import { ProgramFailures } from "../../../host/program/process/program-failures.ts";
 import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
-import { completeVersion, programTables, versionOf, writeBlock } from "../../../host/program/tables/program-tables.ts";
+import {
+  completeVersion,
+  programTables,
+  programTimes,
+  versionOf,
+  writeBlock,
+} from "../../../host/program/tables/program-tables.ts";
 import { LeftFolder } from "../../../host/program/data/left-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
@@ -53,7 +59,7 @@ beforeEach(() => {
   for (const name of ["served", "data"]) mkdirSync(join(root, name));
   writeFileSync(join(data, "precious.txt"), "from before");
   memory = new DatabaseSync(":memory:");
-  memory.exec(programTables.sql);
+  for (const { sql } of [programTables, programTimes]) memory.exec(sql);
   pool = memory as unknown as Db;
   served = new ProgramFolder(join(root, "served"), false);
   primary = new DatabaseSync(join(root, "served", "app.db"));

@@ -20,7 +20,13 @@ import { LeftFolder } from "../../../host/program/data/left-folder.ts";
 import type { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
 import { openFolder } from "../../../host/program/open-folder.ts";
-import { completeVersion, programTables, versionOf, writeBlock } from "../../../host/program/tables/program-tables.ts";
+import {
+  completeVersion,
+  programTables,
+  programTimes,
+  versionOf,
+  writeBlock,
+} from "../../../host/program/tables/program-tables.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
@@ -45,7 +51,7 @@ beforeEach(async () => {
   data = join(root, "data");
   mkdirSync(join(data, "uploads"), { recursive: true });
   memory = new DatabaseSync(":memory:");
-  memory.exec(programTables.sql);
+  for (const { sql } of [programTables, programTimes]) memory.exec(sql);
   notices = [];
   left = new LeftFolder(join(root, "left"), data);
   const db = new DatabaseSync(join(data, "shop.db"));

@@ -28,7 +28,7 @@ import { hasProgramOn } from "../../../host/program/process/program-process.ts";
 import { ProgramRunner, type ProgramRunnerOptions } from "../../../host/program/program-runner.ts";
 import { programStarts } from "../../../host/program/tables/program-starts.ts";
 import { programParts } from "../../../host/program/tables/program-parts.ts";
-import { programTables } from "../../../host/program/tables/program-tables.ts";
+import { programTables, programTimes } from "../../../host/program/tables/program-tables.ts";
 import { replacedBlocks } from "../../../host/program/tables/replaced-blocks.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { Write } from "../../../host/store/store.ts";
@@ -190,7 +190,7 @@ beforeEach(() => {
   root = realpathSync(mkdtempSync(join(tmpdir(), "hs-runner-")));
   mkdirSync(join(root, "data"));
   memory = new DatabaseSync(":memory:");
-  for (const { sql } of [programTables, programStarts, replacedBlocks, programParts]) memory.exec(sql);
+  for (const { sql } of [programTables, programTimes, programStarts, replacedBlocks, programParts]) memory.exec(sql);
   access = new Access(memory);
   onAnswer = () => undefined;
   notices = [];

@@ -24,6 +24,7 @@ import { programParts } from "../../../../host/program/tables/program-parts.ts";
 import {
   completeVersion,
   programTables,
+  programTimes,
   versionOf,
   writeBlock,
 } from "../../../../host/program/tables/program-tables.ts";
@@ -46,7 +47,7 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), "hs-large-"));
   data = join(root, "data");
   mkdirSync(data);
-  pool = new FilePool([programTables, replacedBlocks, fileTables, programParts]);
+  pool = new FilePool([programTables, programTimes, replacedBlocks, fileTables, programParts]);
   folder = new ProgramFolder(data, false);
   copy = copyIn("standby");
 });

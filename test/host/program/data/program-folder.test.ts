@@ -14,6 +14,7 @@ import {
   rmSync,
   statSync,
   symlinkSync,
+  utimesSync,
   writeFileSync,
   writeSync,
 } from "node:fs";
@@ -27,6 +28,7 @@ import { ProgramFolder } from "../../../../host/program/data/program-folder.ts";
 import {
   completeVersion,
   programTables,
+  programTimes,
   versionOf,
   writeBlock,
 } from "../../../../host/program/tables/program-tables.ts";
@@ -54,7 +56,7 @@ beforeEach(() => {
   data = join(root, "data");
   mkdirSync(data);
   memory = new DatabaseSync(":memory:");
-  for (const { sql } of [programTables, replacedBlocks]) memory.exec(sql);
+  for (const { sql } of [programTables, programTimes, replacedBlocks]) memory.exec(sql);
   pool = memory as unknown as Db;
   folder = new ProgramFolder(data, false);
   copy = new PublishedFolder(join(root, "standby"), { files: NO_LARGE_FILES, folders: [] });
@@ -483,4 +485,17 @@ test("the file of a closed database has each published row, also if the program 
   // Another process, because closing the file here would release the locks of the host.
   execFileSync("cp", [join(data, "app.db"), join(root, "sent.db")]);
   expect(open("../sent.db").prepare("select count(*) as n from t").get()).toEqual({ n: 2 });
+});
+
+test("files keep their times of modification, also if only the time changes", () => {
+  for (const [name, seconds] of [
+    ["old.csv", 1_560_000_000.25],
+    ["empty", 0],
+    ["old.csv", 1_600_000_000],
+  ] as const) {
+    if (!existsSync(join(data, name))) writeFileSync(join(data, name), name === "empty" ? "" : "a,b");
+    utimesSync(join(data, name), seconds, seconds);
+    publish();
+    expect(Math.floor(statSync(copied(name)).mtimeMs)).toBe(seconds * 1000);
+  }
 });
