@@ -142,12 +142,14 @@ class ProgramAnswers {
       return { response, body: await shortBody(response, this.#options.clock) };
     };
     await ready().catch(notReceived);
-    // The program may close a kept connection just when the request is sent.
+    // The program may close a kept connection just when the request is sent. A long body cannot be sent twice.
     const begun = await ask(this.#kept).catch((first: unknown) =>
-      ask(this.#fresh).catch(async (second: unknown) => {
-        if (await ends()) throw isRefused(first) && isRefused(second) ? notApplied() : new Unanswered();
-        return null;
-      }),
+      (sent instanceof IncomingMessage ? Promise.reject(first as Error) : ask(this.#fresh)).catch(
+        async (second: unknown) => {
+          if (await ends()) throw isRefused(first) && isRefused(second) ? notApplied() : new Unanswered();
+          return null;
+        },
+      ),
     );
     if (begun === null) return sendWhole(reply, brokenOff(0));
     const { response } = begun;
