@@ -11,7 +11,7 @@ import { PART_BYTES } from "../../../host/app/files/split-stream.ts";
 import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { publishProgram } from "../../../host/program/publish-program.ts";
 import { programParts } from "../../../host/program/tables/program-parts.ts";
-import { programTables } from "../../../host/program/tables/program-tables.ts";
+import { programTables, programTimes } from "../../../host/program/tables/program-tables.ts";
 import { replacedBlocks } from "../../../host/program/tables/replaced-blocks.ts";
 import { assert } from "../../../shared/errors.ts";
 import { sha256 as hashOf } from "../../../shared/hash.ts";
@@ -34,7 +34,7 @@ const GRACE_MS = 60_000;
 
 beforeEach(async () => {
   pool = await PoolOnDisk.make();
-  const schema = [programTables, replacedBlocks, fileTables, programParts];
+  const schema = [programTables, replacedBlocks, fileTables, programParts, programTimes];
   host = await pool.cluster.equip("host-a", { schema, first: true });
   await until(() => host.pool.serving);
   data = pool.path("data");
