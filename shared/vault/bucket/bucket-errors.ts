@@ -42,17 +42,16 @@ const NO_CREDENTIALS =
   "found no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or vault.s3.credentials, or give this machine a role";
 
 const UNKNOWN_KEY = "the store does not know this access key";
-const WRONG_KEY = "the secret key does not belong to the access key";
 const WRONG_CLOCK = "this machine's clock is wrong by more than 15 minutes";
 
 /** Whether a bucket may become usable without a person: an agent renews credentials, and a machine sets its clock after its start. */
 export const mayBecomeUsable = ({ code, details }: HotspareError): boolean =>
-  code === "HS_VAULT_UNSUITABLE" && [UNKNOWN_KEY, WRONG_KEY, WRONG_CLOCK].includes(String(details["reason"]));
+  code === "HS_VAULT_UNSUITABLE" && [UNKNOWN_KEY, WRONG_CLOCK].includes(String(details["reason"]));
 
 /** What no other try mends at once. */
 const UNUSABLE: Readonly<Record<string, (place: BucketUrl) => string>> = {
   InvalidAccessKeyId: () => UNKNOWN_KEY,
-  SignatureDoesNotMatch: () => WRONG_KEY,
+  SignatureDoesNotMatch: () => "the secret key does not belong to the access key",
   NoSuchBucket: ({ bucket }) => `there is no bucket ${bucket}. Create it first`,
   PermanentRedirect: () => "the bucket is in another region. Check vault.s3.region",
   AuthorizationHeaderMalformed: () => "the bucket is in another region. Check vault.s3.region",

@@ -117,7 +117,7 @@ describe("a vault in a bucket", () => {
 
   it.each([
     ["InvalidAccessKeyId", 403, true],
-    ["SignatureDoesNotMatch", 403, true],
+    ["SignatureDoesNotMatch", 403, false],
     ["RequestTimeTooSkewed", 403, true],
     ["NoSuchBucket", 404, false],
     // What a repetition gets if the answer to the winner was lost.
