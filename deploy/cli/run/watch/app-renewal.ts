@@ -54,8 +54,8 @@ export class AppRenewal {
 
   /** The host follows or serves. Perhaps only now, because a package that the new code needs was installed later. */
   ready(host: WatchedHost): void {
-    // A host that hands its pools over becomes a standby just before it ends.
-    if (this.#isLeaving(host)) return;
+    // A host that hands its pools over becomes a standby just before it ends, and its last lines may be read afterwards.
+    if (host.pid === null || this.#isLeaving(host)) return;
     this.#ready.add(host);
     if (this.#isUnfinished && !this.#isBusy && !this.#options.serves(host)) void this.#finish(host);
   }
@@ -90,15 +90,14 @@ export class AppRenewal {
     this.#isUnfinished = true;
     // Their clients wait for the new code, and lose nothing.
     const urgent = (await unanswered()).filter((host) => this.#start(host, "SIGTERM"));
-    if (urgent.length > 0) await this.#isOneReady(urgent);
+    if (urgent.length > 0) await this.#untilOneIsReady(urgent);
     const left = hosts.filter((host) => !urgent.includes(host));
     const serving = this.#serving(left);
     const others = left.filter((host) => !serving.includes(host));
     const renewed = others.filter((host, at) => this.#start(host, "SIGKILL", at === 0 ? 0 : OTHERS_AFTER_MS));
     if (renewed.length > 0 && serving.length > 0) {
-      const isReady = await this.#isOneReady(renewed);
-      if (!isReady && this.#changed === null) this.#options.note(KEPT);
-      if (!isReady || !(await this.#canOneServe(renewed))) return;
+      await this.#untilOneIsReady(renewed);
+      if (!(await this.#canOneServe(renewed))) return;
     }
     await this.#renewServing(serving);
   }
@@ -108,7 +107,7 @@ export class AppRenewal {
     for (const host of serving) {
       // A later change makes all of them start once more.
       if (this.#changed !== null) return;
-      if (this.#start(host, "SIGTERM")) await this.#isOneReady([host]);
+      if (this.#start(host, "SIGTERM")) await this.#untilOneIsReady([host]);
     }
   }
 
@@ -140,27 +139,22 @@ export class AppRenewal {
     while (this.#options.hosts.some(isHandingOver) && clock.monotonicMs() < untilMs) await sleep(clock, LOOK_MS);
   }
 
-  /** Returns `false` if all of them have ended, or the code has changed again. */
-  async #isOneReady(hosts: readonly WatchedHost[]): Promise<boolean> {
-    while (this.#goesOn(hosts)) {
-      if (hosts.some((host) => this.#ready.has(host))) return true;
-      await sleep(this.#options.clock, LOOK_MS);
-    }
-    return false;
+  /** Returns also if all of them have ended, or the code has changed again. */
+  async #untilOneIsReady(hosts: readonly WatchedHost[]): Promise<void> {
+    const isReady = (host: WatchedHost): boolean => this.#ready.has(host);
+    while (this.#goesOn(hosts) && !hosts.some(isReady)) await sleep(this.#options.clock, LOOK_MS);
   }
 
-  /** A host follows also with a schema that it could not apply. Returns `false` as `#isOneReady`, or if none could serve. */
+  /** A host follows also with a schema that it could not apply. Tells the user if none can serve. */
   async #canOneServe(hosts: readonly WatchedHost[]): Promise<boolean> {
     const { clock, note, successors } = this.#options;
     while (this.#goesOn(hosts)) {
       const found = await successors();
       if (found === "ready") return true;
-      if (found === "never") {
-        note(KEPT);
-        return false;
-      }
+      if (found === "never") break;
       await sleep(clock, LOOK_MS);
     }
+    if (this.#changed === null) note(KEPT);
     return false;
   }
 

@@ -90,3 +90,55 @@ test("a standby that takes a pool over from a host with old code is not started 
   await until(() => renewed.length === 3);
   expect(renewed[2]).toBe("first SIGKILL");
 });
+
+test("the user learns that the old code goes on, if the only standby ends while it is asked whether it could serve", async () => {
+  const notes: string[] = [];
+  const primary: WatchedHost = { pid: 1, renew: () => true };
+  const standby: WatchedHost = {
+    pid: 1,
+    renew: () => {
+      Object.assign(standby, { pid: 2 });
+      queueMicrotask(() => renewal.ready(standby));
+      return true;
+    },
+  };
+  const renewal = new AppRenewal({
+    clock: systemClock,
+    hosts: [primary, standby],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => {
+      Object.assign(standby, { pid: null });
+      return "later";
+    },
+    note: (text) => notes.push(text),
+  });
+  renewal.changed("app.ts");
+  await until(() => notes.length === 2);
+  expect(notes[1]).toContain("so the serving host goes on");
+});
+
+test("the last words of a killed standby do not count for its next process", async () => {
+  const renewed: string[] = [];
+  const host = (id: string): WatchedHost => ({ pid: 1, renew: (signal) => renewed.push(`${id} ${signal}`) > 0 });
+  const [primary, standby] = [host("primary"), host("standby")];
+  let looks = 0;
+  const renewal = new AppRenewal({
+    clock: { ...systemClock, after: (ms, run) => ((looks += 1), systemClock.after(ms, run)) },
+    hosts: [primary, standby],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => "ready",
+    note: () => undefined,
+  });
+  renewal.changed("app.ts");
+  await until(() => renewed.length === 1);
+  Object.assign(standby, { pid: null });
+  renewal.ready(standby);
+  Object.assign(standby, { pid: 2 });
+  const before = looks;
+  await until(() => looks > before + 2);
+  expect(renewed).toEqual(["standby SIGKILL"]);
+  renewal.ready(standby);
+  await until(() => renewed.length === 2);
+});
