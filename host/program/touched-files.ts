@@ -6,6 +6,7 @@
 import { lstatSync, watch, type FSWatcher } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { afterReading } from "../../shared/after-reading.ts";
+import { systemCode } from "../../shared/vault/vault-errors.ts";
 import { beginsWith, MAGIC, stateOf } from "./data/folder-files.ts";
 import { BESIDE, type ProgramFolder } from "./data/program-folder.ts";
 import { WORTHLESS } from "./process/misplaced-data.ts";
@@ -13,12 +14,14 @@ import { WORTHLESS } from "./process/misplaced-data.ts";
 /** All processes of a user share some thousands of watches. The folders nearest to the top get them. */
 const MAX_FOLDERS = 1000;
 const MAX_NAMES = 64;
+/** The user's processes have used up their watches, or their instances of inotify. */
+const USED_UP = new Set<unknown>(["ENOSPC", "EMFILE"]);
 
 type Folder = Pick<ProgramFolder, "path" | "files" | "databases" | "see">;
 
 export class TouchedFiles {
   readonly #folder: Folder;
-  /** By the path of their folder, which is empty or ends with `/`. `null`: the system has refused it. */
+  /** By the path of their folder, which is empty or ends with `/`. `null`: it is gone, or no folder. */
   readonly #watchers = new Map<string, FSWatcher | null>();
   /** `null`: any file may have changed. */
   #names: Set<string> | null = null;
@@ -67,9 +70,15 @@ export class TouchedFiles {
     this.#mayHaveOtherFolders = false;
     for (const prefix of foldersOf(this.#folder)) {
       if (this.#watchers.has(prefix) || this.#watchers.size >= MAX_FOLDERS) continue;
-      this.#watchers.set(prefix, this.#watch(prefix));
       // Nobody has watched it since the scan.
       [this.#names, this.#mayHaveOtherFolders] = [null, true];
+      try {
+        this.#watchers.set(prefix, this.#watch(prefix));
+      } catch (error) {
+        // Each answer then waits for a scan, and each scan asks for the watch again.
+        if (USED_UP.has(systemCode(error))) return;
+        this.#watchers.set(prefix, null);
+      }
     }
   }
 
@@ -78,24 +87,20 @@ export class TouchedFiles {
     this.#forget("");
   }
 
-  #watch(prefix: string): FSWatcher | null {
+  #watch(prefix: string): FSWatcher {
     const path = join(this.#folder.path, prefix);
-    try {
-      return watch(path, { persistent: false }, (event, name) => {
-        const file = `${prefix}${name}`;
-        // Marks show what happens to an open database.
-        if (this.#folder.databases.has(file.replace(BESIDE, ""))) return;
-        if (name === null || this.#names?.size === MAX_NAMES) this.#names = null;
-        else if (!WORTHLESS.test(name)) this.#names?.add(file);
-        if (event !== "rename") return;
-        this.#mayHaveOtherFolders = true;
-        // A watch stays with its folder, and another one may have that name by now.
-        if (this.#watchers.has(`${file}/`)) this.#forget(`${file}/`);
-        if (prefix === "" && name === basename(path)) this.#forget("");
-      }).on("error", () => undefined);
-    } catch {
-      return null;
-    }
+    return watch(path, { persistent: false }, (event, name) => {
+      const file = `${prefix}${name}`;
+      // Marks show what happens to an open database.
+      if (this.#folder.databases.has(file.replace(BESIDE, ""))) return;
+      if (name === null || this.#names?.size === MAX_NAMES) this.#names = null;
+      else if (!WORTHLESS.test(name)) this.#names?.add(file);
+      if (event !== "rename") return;
+      this.#mayHaveOtherFolders = true;
+      // A watch stays with its folder, and another one may have that name by now.
+      if (this.#watchers.has(`${file}/`)) this.#forget(`${file}/`);
+      if (prefix === "" && name === basename(path)) this.#forget("");
+    }).on("error", () => undefined);
   }
 
   #forget(top: string): void {

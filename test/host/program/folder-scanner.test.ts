@@ -1,6 +1,6 @@
 /** What a program writes to ordinary files during a `GET` is in the mark before its answer leaves. */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, watch, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -9,6 +9,12 @@ import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { folderScanner } from "../../../host/program/folder-scanner.ts";
 import type { ProgramHealth } from "../../../host/program/process/program-health.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
+
+// The limit of watches belongs to all processes of the user, so a test must not use it up.
+vi.mock("node:fs", async (original) => {
+  const fs = await original<typeof import("node:fs")>();
+  return { ...fs, watch: vi.fn(fs.watch) };
+});
 
 describe.runIf(process.platform === "linux")("before the answer to a GET", () => {
   let root: string;
@@ -28,6 +34,7 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
     await rest();
   });
   afterEach(() => {
+    vi.mocked(watch).mockReset();
     over.abort();
     folder.close();
     rmSync(root, { recursive: true });
@@ -66,6 +73,24 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
     for (const name of names) writeFileSync(at(name), "new");
     await rest();
     for (const name of names) expect(await isSeen(() => appendFileSync(at(name), "2"))).toBe(true);
+  });
+
+  test("the host finds changes in a folder whose watch Linux refuses, and watches it as soon as it may", async () => {
+    vi.mocked(watch).mockImplementation(() => {
+      throw Object.assign(new Error("System limit for number of file watchers reached"), {
+        code: "ENOSPC",
+        syscall: "watch",
+      });
+    });
+    mkdirSync(at("carts"));
+    writeFileSync(at("carts/anna"), "1");
+    await rest();
+    expect(await isSeen(() => appendFileSync(at("carts/anna"), "2"))).toBe(true);
+    vi.mocked(watch).mockReset();
+    await rest();
+    const scan = vi.spyOn(folder, "scan");
+    expect(await isSeen(() => appendFileSync(at("carts/anna"), "3"))).toBe(true);
+    expect(scan).not.toHaveBeenCalled();
   });
 
   test("the host knows the same as after a look at all files", async () => {
