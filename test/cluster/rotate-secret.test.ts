@@ -96,6 +96,7 @@ test("with copies it says whose machine needs the file, and goes on when it has 
     /cannot continue yet: host-b does not know key [0-9a-f]{16}: copy host-a.key to its machine \(/,
   );
   copyTo("host-b");
+  expect(await nodes.output("doctor")).toMatch(/a rotation is not finished\s+fix: hotspare secret rotate\n/);
   expect(await rotate("5s")).toMatch(/host-b still signs with key [0-9a-f]{16}.*; proxy-1 still signs/);
   // The command also works from another machine with the newest file.
   copyTo("host-b");
@@ -107,8 +108,10 @@ test("with copies it says whose machine needs the file, and goes on when it has 
   // Another rotation cannot begin before this one is done, nor with the run that follows the last copy.
   expect(await rotate("1s")).toMatch(/host-b still accepts key/);
   const rotated = (await shown()).keys.map(({ id }) => id);
+  expect(await nodes.output("doctor")).toContain(`copy ${fileOf("host-a")} to the machine of host-b`);
   copyTo("host-b");
   copyTo("proxy-1");
+  await until(async () => !(await nodes.output("doctor")).includes("a rotation is not finished"));
   expect(await rotate("10s")).toBe("done");
   expect((await shown()).keys.map(({ id }) => id)).toEqual(rotated);
   await until(async () => {

@@ -67,5 +67,6 @@ test("hosts that start before their share is mounted wait for it, say so, and se
   rmdirSync(vault);
   renameSync(away, vault);
   await until(async () => (await fetch(`${nodes.url()}/spaces/x`)).status === 200);
+  for (const host of hosts) expect(nodes.log(host).match(/the host waits for its vault/g)).toHaveLength(1);
   expect(nodes.unexpectedEnds).toEqual([]);
 });
