@@ -3,11 +3,11 @@
  * it, or made it read-only, or its disk is full. SQLite does not notice: its open file still answers, but no other
  * connection can be opened, or the next write fails.
  */
-import { accessSync, constants, existsSync, statfsSync, statSync, utimesSync, type Stats } from "node:fs";
+import { accessSync, constants, statfsSync, statSync, utimesSync, type Stats } from "node:fs";
 import { dirname } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
-import { accessProblem } from "../../shared/vault/access-problem.ts";
+import { accessProblem, nearest, READ_ONLY_CURE } from "../../shared/vault/access-problem.ts";
 import { UNUSABLE_FOLDER } from "../../shared/wire/program-report.ts";
 
 export interface CopyFault {
@@ -24,7 +24,6 @@ const TRIAL_MS = 4000;
 const FORBIDDEN: ReadonlySet<unknown> = new Set(["EROFS", "EACCES", "EPERM"]);
 const READ_ONLY: ReadonlySet<unknown> = new Set(["EROFS"]);
 const FULL = "ENOSPC";
-const READ_ONLY_CURE = "Mount its disk for writing. Under systemd, the unit of the host needs ReadWritePaths for";
 /** With less, the next records of the journal may not fit. */
 const MIN_BYTES = 1024 * 1024;
 /**
@@ -122,10 +121,6 @@ export class CopyWatch {
 
 const unwritable = (folder: string, code: string): string =>
   `this host cannot write to ${folder} any more (${code}). ${accessProblem(folder) ?? "Make the folder writable again"}`;
-
-/** Returns the folder, or the one in which it would be made. */
-const nearest = (folder: string): string =>
-  existsSync(folder) || dirname(folder) === folder ? folder : nearest(dirname(folder));
 
 /** A standby does not touch the folder of a server, so it would learn this only at a takeover. */
 function obstacleIn(folder: string | null): string | null {

@@ -3,7 +3,16 @@
  * permission is denied, and SQLite not even that. Compares owners and modes, so that a command of root finds out the same as the
  * node, which runs as another user. It knows nothing of access lists, so ask it only after something has failed.
  */
-import { existsSync, readdirSync, readFileSync, readlinkSync, statSync, type Stats } from "node:fs";
+import {
+  accessSync,
+  constants,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  statSync,
+  type Stats,
+} from "node:fs";
 import { dirname, join, resolve } from "node:path";
 
 export interface User {
@@ -14,6 +23,9 @@ export interface User {
 
 /** Stands between the reason and the command. */
 export const CURE = ". To do: ";
+/** The folder follows. */
+export const READ_ONLY_CURE =
+  "Mount its disk for writing. Under systemd, the unit of the host needs ReadWritePaths for";
 const ROOT = 0;
 const [READ, WRITE, ENTER] = [4, 2, 1];
 /** Somebody usually changes a whole folder, so the first files show it. */
@@ -61,6 +73,22 @@ export function accessProblem(
     return problemAbove(folder, user, who) ?? problemWithin(folder, { user, who, looks });
   } catch {
     return null;
+  }
+}
+
+/** Returns the folder, or the one in which it would be made. */
+export const nearest = (folder: string): string =>
+  existsSync(folder) || dirname(folder) === folder ? folder : nearest(dirname(folder));
+
+/** Returns why a missing folder cannot be made on a read-only disk, where the recursive `mkdir` of Node.js only says ENOENT. */
+export function readOnlyProblem(folder: string): string | null {
+  const above = nearest(resolve(folder));
+  try {
+    accessSync(above, constants.W_OK);
+    return null;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EROFS") return null;
+    return `${above} is read-only for this process (EROFS). The shipped units allow folders below /var/lib/hotspare: name one in the configuration, or mount the disk for writing`;
   }
 }
 

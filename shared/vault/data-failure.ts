@@ -4,7 +4,7 @@
  */
 import { closeSync, openSync } from "node:fs";
 import { HotspareError, isDenied, isHotspareError, reasonOf } from "../errors.ts";
-import { accessProblem } from "./access-problem.ts";
+import { accessProblem, readOnlyProblem } from "./access-problem.ts";
 
 const OF_DISK: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "EROFS", "EIO"]);
 /** SQLite: a failed read or write, and a full disk. */
@@ -18,7 +18,7 @@ const PASSING = { exit: 74 } as const;
 
 /** Returns HS_DATA_UNSUITABLE for an error of the disk or of its owners, and any other error as it is. */
 export function dataFailure(error: unknown, directory: string): unknown {
-  const denied = mayBeDenied(error) ? accessProblem(directory) : null;
+  const denied = mayBeDenied(error) ? accessProblem(directory) : isUnmade(error) ? readOnlyProblem(directory) : null;
   if (denied === null && !isDiskFailure(error)) return error;
   return unsuitable(directory, denied ?? reasonOf(error), error);
 }
@@ -32,7 +32,7 @@ export function openingFailure(error: unknown, directory: string, file: string):
   try {
     closeSync(openSync(file, "a"));
   } catch (reason) {
-    return dataFailure(reason, directory);
+    return dataFailure(isUnmade(error) ? error : reason, directory);
   }
   return dataFailure(error, directory);
 }
@@ -41,7 +41,9 @@ export function openingFailure(error: unknown, directory: string, file: string):
 export const isDiskFailure = (error: unknown): boolean =>
   !isHotspareError(error) && error instanceof Error && isOfDisk(error);
 
-type SystemError = Error & { readonly code?: unknown; readonly errcode?: unknown };
+type SystemError = Error & { readonly code?: unknown; readonly errcode?: unknown; readonly syscall?: unknown };
+
+const isUnmade = (error: unknown): boolean => error instanceof Error && (error as SystemError).syscall === "mkdir";
 
 const isOfDisk = (error: SystemError): boolean =>
   OF_DISK.has(error.code) || SQLITE_OF_DISK.has(Number(error.errcode) % EXTENDED);

@@ -4,9 +4,11 @@
  * itself.
  */
 import { mkdirSync, statfsSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
+import { lockDataFolder } from "../../host/platform/data-lock.ts";
 import { CopyWatch } from "../../host/replica/copy-watch.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { ON_LOOPBACK } from "../cluster/nodes.ts";
@@ -256,6 +258,16 @@ describeWith(["tmpfs"], "a standby whose folder for an ordinary server cannot be
     await until(async () => !(await isSaid("MiB left")));
     await nodes.command("switchover", "--to", standby);
     expect(await post()).toBe("2");
+  });
+});
+
+describeWith(["tmpfs"], "a data folder on a read-only disk, as /etc is under the shipped units", () => {
+  test("the host names the disk, where Node.js says that the folder does not exist", async () => {
+    const mount = await mountMemory(join(tmpdir(), "read-only"), "ro");
+    onTestFinished(() => mount.end());
+    expect(() => lockDataFolder(join(mount.point, "data/host-d"))).toThrow(
+      `${mount.point} is read-only for this process`,
+    );
   });
 });
 
