@@ -7,6 +7,7 @@ import { HotspareError } from "../../shared/errors.ts";
 import { NO_DECISIONS } from "../../shared/formats/revisions/decisions.ts";
 import { RevisionLog } from "../../shared/formats/revisions/revision-log.ts";
 import type { PoolId } from "../../shared/ids.ts";
+import type { Slot } from "../../shared/position.ts";
 import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { isFolder } from "../../shared/vault/vault-place.ts";
@@ -21,6 +22,7 @@ import { PoolBackup } from "./pool-backup.ts";
 const { directory, to, key, temporary, cluster, config } = workerData as BackupThreadData;
 const using = { random: systemRandom, clock: systemClock };
 const pools = new Map<PoolId, PoolBackup>();
+const copied = new Map<PoolId, Slot>();
 const stopping = new AbortController();
 rmSync(temporary, { recursive: true, force: true });
 mkdirSync(temporary, { recursive: true });
@@ -32,9 +34,9 @@ const [vault, backup] = await Promise.all([
 /** The configuration that the place has; `null`: nothing is known of the place yet. */
 let copiedConfig: string | null = null;
 
-/** An unmounted disk must be noticed each time. A bucket is always there, and each look at it costs money. */
-async function prepare(configHash: string): Promise<void> {
-  if (isFolder(to) || copiedConfig === null)
+/** An unmounted disk must be noticed each time. Each look at a bucket costs money, so only a pass with news makes one. */
+async function prepare(configHash: string, hasNews: boolean): Promise<void> {
+  if (isFolder(to) || hasNews)
     await claimPlace({ vault, backup, to, cluster, isEncrypted: key !== null, random: systemRandom });
   const text = await readFile(config, "utf8");
   if (`${configHash} ${text}` === copiedConfig) return;
@@ -45,11 +47,13 @@ async function prepare(configHash: string): Promise<void> {
 
 const responder = new ThreadResponder<BackupRequest>({
   perform: async ({ pool, upTo, keepMs, begins, configHash }) => {
-    await prepare(configHash);
+    await prepare(configHash, begins || upTo !== copied.get(pool));
     const source = { vault, directory, backup, temporary, random: systemRandom, signal: stopping.signal };
     const known = (begins ? undefined : pools.get(pool)) ?? new PoolBackup(source, pool);
     pools.set(pool, known);
-    return await known.pass(upTo, keepMs);
+    const reached = await known.pass(upTo, keepMs);
+    copied.set(pool, reached);
+    return reached;
   },
   post: (response) => parentPort?.postMessage(response),
   otherwise: ({ pool }) => ({ code: "HS_BACKUP_UNUSABLE", details: { place: placeText(to), reason: `pool ${pool}` } }),

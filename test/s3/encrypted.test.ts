@@ -6,6 +6,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { placeFileName } from "../../host/backup/backup-names.ts";
 import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { formatBucketUrl, parseBucketUrl } from "../../shared/vault/bucket-url.ts";
@@ -41,21 +42,44 @@ async function contentsOf(prefix: string): Promise<readonly Buffer[]> {
   }
 }
 
-test("killed hosts lose nothing in an encrypted vault and backup, and the backup alone makes a new cluster", async () => {
-  const store = parseBucketUrl(process.env["HOTSPARE_TEST_BUCKET"] ?? "");
-  const { bucket, region, endpoint, pathStyle } = store;
-  const prefix = `backups-${systemRandom.bytes(4).toString("hex")}`;
-  const options = [
+/** Returns the keys of an entry in `backup` that name a prefix in the store. */
+function placeAt(prefix: string): string {
+  const { bucket, region, endpoint, pathStyle } = parseBucketUrl(process.env["HOTSPARE_TEST_BUCKET"] ?? "");
+  return [
     `to: "s3://${bucket}/${prefix}"`,
     ...(region === null ? [] : [`region: ${region}`]),
     ...(endpoint === null ? [] : [`endpoint: "${endpoint}"`]),
     `pathStyle: ${pathStyle}`,
   ].join(", ");
+}
+
+test("a backup whose prefix somebody has emptied fails with the next write", async () => {
+  const prefix = `backups-${systemRandom.bytes(4).toString("hex")}`;
+  const extra = `backup: [{ ${placeAt(prefix)}, every: 1s, key: ./backup.key }]`;
+  const nodes = await Nodes.make({ hosts: 1, proxies: 1, extra });
+  onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+  execFileSync(process.execPath, [MAIN, "backup", "key", join(nodes.folder, "backup.key")]);
+  nodes.startAll();
+  await nodes.served();
+  await until(async () => (await nodes.output("status")).includes("complete until"));
+  const place = { ...parseBucketUrl(process.env["HOTSPARE_TEST_BUCKET"] ?? ""), prefix };
+  const store = new BucketVault(place, { clock: systemClock, random: systemRandom });
+  onTestFinished(() => store.close());
+  // A clean-up takes the mark with everything else.
+  await store.remove(placeFileName);
+  const headers = { "content-type": "application/json" };
+  await fetch(`${nodes.url()}/spaces/${SPACE}`, { method: "PUT", body: "{}", headers });
+  await until(async () => (await nodes.output("status")).includes("the backups that were there are gone"));
+});
+
+test("killed hosts lose nothing in an encrypted vault and backup, and the backup alone makes a new cluster", async () => {
+  const store = parseBucketUrl(process.env["HOTSPARE_TEST_BUCKET"] ?? "");
+  const prefix = `backups-${systemRandom.bytes(4).toString("hex")}`;
   const nodes = await Nodes.make({
     hosts: 3,
     proxies: 1,
     encrypted: true,
-    extra: `backup: [{ ${options}, every: 1s, key: ./backup.key }]`,
+    extra: `backup: [{ ${placeAt(prefix)}, every: 1s, key: ./backup.key }]`,
   });
   onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
   const key = join(nodes.folder, "backup.key");
