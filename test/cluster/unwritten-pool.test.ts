@@ -1,5 +1,5 @@
 /** The shipped units give nodes no right to write to their configuration, so it lacks the pools that commands have added. */
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { readConfigCopy } from "../../host/backup/config-copy.ts";
@@ -72,6 +72,22 @@ test.each(["/", "/shop"])(
     expect((await fetch(`${nodes.url()}/spaces/mine`)).status).toBe(200);
   },
 );
+
+test("status does not blame the configuration of a proxy that knows an added pool, while the host waits for its vault", async () => {
+  const nodes = await Nodes.make({ hosts: 1, proxies: 1 });
+  onTestFinished(() => nodes.end());
+  writeFileSync(`${nodes.config}.lock`, "");
+  nodes.startAll();
+  await nodes.served();
+  await nodes.command("pool", "add", "later", "--app", "spaces", "--route", "/later");
+  await until(async () => (await nodes.status()).pools.length === 2);
+  await nodes.signal("host-a", "SIGKILL");
+  renameSync(join(nodes.folder, "vault"), join(nodes.folder, "away"));
+  mkdirSync(join(nodes.folder, "vault"));
+  nodes.start("host-a");
+  await until(async () => (await nodes.status()).pools[0]?.state === "vault-unavailable");
+  expect(await nodes.output("status")).not.toContain("another configuration");
+});
 
 test("a backup has the pools that the file of its host lacks", async () => {
   const nodes = await Nodes.make({ hosts: 1, proxies: 1, extra: "backup: [{ to: ./copy }]" });

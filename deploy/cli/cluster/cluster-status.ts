@@ -146,7 +146,8 @@ async function expectedHash(
     const present = effectiveConfig(config, signed.decisions);
     return { present, configHash: present.hash };
   }
-  const lacks = differs && hasOtherPools(config, view);
+  // A host that waits for its vault has only its file, and counts as down.
+  const lacks = (differs || view.hosts.every(({ health }) => health !== "up")) && hasOtherPools(config, view);
   return { present: config, configHash: config.hash, ...(lacks && { lacksDecisions: true }) };
 }
 
