@@ -15,7 +15,7 @@ import {
 import { join } from "node:path";
 import type { Row } from "../../store/sqlite/db.ts";
 import { FILE_BLOCK_BYTES, type FileChange } from "../tables/program-tables.ts";
-import { linkOf } from "../../../shared/local-files.ts";
+import { entriesIn, linkOf } from "../../../shared/local-files.ts";
 
 /** A file with the blocks that have changed, by their number from 1. */
 export interface ChangedFile extends FileChange {
@@ -71,6 +71,17 @@ export function outerLinks(
     const target = realpathSync(link);
     return `${target}/`.startsWith(`${realpathSync(folder)}/`) ? [] : [[link, target] as const];
   });
+}
+
+/** Returns a file or folder whose name is not UTF-8. Node.js reads such a name with U+FFFD in it, and then finds no such file. */
+export function misnamedIn(folder: string): string | null {
+  for (const entry of entriesIn(folder)) {
+    const path = join(folder, entry.name);
+    if (entry.name.includes("\uFFFD") && linkOf(path) === null && !existsSync(path)) return path;
+    const below = entry.isDirectory() ? misnamedIn(path) : null;
+    if (below !== null) return below;
+  }
+  return null;
 }
 
 /** For the text of a state. */

@@ -1,7 +1,7 @@
 /** Looks for what keeps a program from working as a service of the cluster while it runs. People learn it from `hotspare status`. */
 import { request } from "node:http";
 import { sleep, type Clock } from "../../../shared/clock.ts";
-import { outerLinks } from "../data/folder-files.ts";
+import { misnamedIn, outerLinks } from "../data/folder-files.ts";
 import type { ProgramHealth } from "./program-health.ts";
 import { endWriterText, otherWriters, type OtherWriter } from "./other-writers.ts";
 import { openTransactionOf, problemOfDatabase, processesBelow } from "./program-problem.ts";
@@ -38,6 +38,7 @@ export async function diagnoseProgram(options: DiagnoseOptions, signal: AbortSig
     findSilence(options, signal),
     findTransaction(options, signal),
     findLinks(options, signal),
+    findMisnamed(options, signal),
   ]);
 }
 
@@ -66,6 +67,17 @@ async function findLinks({ folder, health, clock }: DiagnoseOptions, signal: Abo
     if (found === undefined) continue;
     const text = `${found[0]} is a link to ${found[1]}. Other hosts get only the link, so a takeover leaves behind what the program writes there. If it does, move that into the folder, or mount it there`;
     return health.noticed(text, "the pool has only a link");
+  }
+}
+
+/** Such names come from old archives, and from programs that work in Latin-1. */
+async function findMisnamed({ folder, health, clock }: DiagnoseOptions, signal: AbortSignal): Promise<void> {
+  for (let restMs = LOOK_MS; !signal.aborted; restMs = LATER_MS) {
+    await sleep(clock, restMs, signal).catch(() => undefined);
+    const found = signal.aborted ? null : misnamedIn(folder.path);
+    if (found === null) continue;
+    const text = `the name of ${found} is not UTF-8, so the pool does not have it, and the next start of the program will miss it. Rename all such files now, for example with convmv -f latin1 -t utf8 -r --notest`;
+    return health.noticed(text, "the pool cannot take a file");
   }
 }
 

@@ -859,3 +859,17 @@ test("a link that leads out of the folder is named, because other hosts do not g
   await until(() => runner.program?.notice !== undefined);
   expect(runner.program?.notice).toContain(`${join(root, "data", "uploads")} is a link to ${join(root, "disk")}.`);
 });
+
+test.runIf(process.platform === "linux").each([
+  ["file", (path: Buffer): void => writeFileSync(path, "precious")],
+  ["folder", (path: Buffer): void => mkdirSync(path)],
+])("a %s whose name is not UTF-8 is named, because the pool does not have it", async (_, make) => {
+  const uploads = join(root, "data", "uploads");
+  mkdirSync(uploads);
+  writeFileSync(join(uploads, "A\uFFFD is UTF-8"), "kept");
+  make(Buffer.concat([Buffer.from(uploads), Buffer.from("/März", "latin1")]));
+  runner = start(COUNTER, quickClock);
+  access.become("primary");
+  await until(() => runner.program?.notice !== undefined);
+  expect(runner.program?.notice).toContain(`the name of ${uploads}/M\uFFFDrz is not UTF-8`);
+});
