@@ -12,7 +12,7 @@ import { systemClock } from "../../../shared/system-clock.ts";
 
 // The limit of watches belongs to all processes of the user, so a test must not use it up.
 vi.mock("node:fs", async (original) => {
-  const fs = await original<typeof import("node:fs")>();
+  const fs = await original<{ readonly watch: typeof watch }>();
   return { ...fs, watch: vi.fn(fs.watch) };
 });
 
