@@ -39,12 +39,13 @@ const KILL_MARKED = `kill -9 $(grep -lsxzF "$1" /proc/[0-9]*/environ | cut -d/ -
  * Gets the program's process, and waits for the end of its input, which ends with the host. Then it kills the group of the
  * program, its tree of children, and what carries its mark: some children leave the group, and some their parent. Without
  * the process the host has died just when it started the program, which may take a moment to carry its mark. At last it waits,
- * at most 2 s, until the children have closed their files: SQLite removes a log only when no other process has it open.
+ * at most 2 s, until all threads of the children have ended: SQLite removes a log only when no other process has it open. The
+ * lists of threads and files in /proc do not show that: they can be empty while a thread still holds its locks.
  */
 const END_WITH_HOST = `tree() { echo "$1"; for child in $(cat /proc/$1/task/*/children 2>/dev/null); do tree "$child"; done; }
   if read pid; then read end; all=$(tree "$pid"); kill -9 "-$pid" $all 2>/dev/null; else sleep 1; fi; ${KILL_MARKED}
-  has_files() { for file in /proc/$1/task/*/fd/*; do [ -L "$file" ] && return; done; }
-  looks=200; for one in $all; do while [ $looks -gt 0 ] && has_files "$one"; do looks=$((looks - 1)); sleep 0.01; done; done
+  runs() { grep -qsE '^(State:.[^ZX]|Threads:.([2-9]|1[0-9]))' /proc/$1/status; }
+  looks=200; for one in $all; do while [ $looks -gt 0 ] && runs "$one"; do looks=$((looks - 1)); sleep 0.01; done; done
   if [ -n "$2" ]; then echo ended > "$2"; fi`;
 
 export class ProgramProcess {
