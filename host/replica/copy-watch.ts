@@ -7,7 +7,7 @@ import { accessSync, constants, statfsSync, statSync, utimesSync, type Stats } f
 import { dirname } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
-import { accessProblem, nearest, READ_ONLY_CURE } from "../../shared/vault/access-problem.ts";
+import { accessProblem, nearest } from "../../shared/vault/access-problem.ts";
 import { UNUSABLE_FOLDER } from "../../shared/wire/program-report.ts";
 
 export interface CopyFault {
@@ -24,6 +24,7 @@ const TRIAL_MS = 4000;
 const FORBIDDEN: ReadonlySet<unknown> = new Set(["EROFS", "EACCES", "EPERM"]);
 const READ_ONLY: ReadonlySet<unknown> = new Set(["EROFS"]);
 const FULL = "ENOSPC";
+const READ_ONLY_CURE = "Mount its disk for writing. Under systemd, the unit of the host needs ReadWritePaths for";
 /** With less, the next records of the journal may not fit. */
 const MIN_BYTES = 1024 * 1024;
 /**

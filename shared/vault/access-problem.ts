@@ -23,9 +23,6 @@ export interface User {
 
 /** Stands between the reason and the command. */
 export const CURE = ". To do: ";
-/** The folder follows. */
-export const READ_ONLY_CURE =
-  "Mount its disk for writing. Under systemd, the unit of the host needs ReadWritePaths for";
 const ROOT = 0;
 const [READ, WRITE, ENTER] = [4, 2, 1];
 /** Somebody usually changes a whole folder, so the first files show it. */
