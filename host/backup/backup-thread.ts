@@ -31,7 +31,7 @@ const [vault, backup] = await Promise.all([
   openPlace({ to, key }, { ...using, temporary }),
 ]);
 
-/** The configuration that the place has; `null`: nothing is known of the place yet. */
+/** The configuration that the place has; `null`: this thread has not copied one yet. */
 let copiedConfig: string | null = null;
 
 /** An unmounted disk must be noticed each time. Each look at a bucket costs money, so only a pass with news makes one. */
