@@ -108,6 +108,7 @@ export type ToThread =
   | { readonly type: "decisions"; readonly decisions: Decisions }
   /** Another process uses this host's id, or (`null`) none does any more. */
   | { readonly type: "duplicate"; readonly duplicate: string | null }
+  | { readonly type: "stopping" }
   /** Pools with data in the vault that no configuration names. */
   | { readonly type: "lost-pools"; readonly pools: readonly string[] }
   | { readonly type: "backups"; readonly backups: readonly BackupReport[] }

@@ -43,6 +43,7 @@ export class ControlState {
   #quarantine: Quarantine = NO_QUARANTINE;
   #decisions: Decisions = NO_DECISIONS;
   #duplicate: string | null = null;
+  #isStopping = false;
   #lostPools: readonly string[] | null = null;
   #backups: readonly BackupReport[] = [];
   #certificates: CertificateConcern[] = [];
@@ -88,6 +89,10 @@ export class ControlState {
   /** @param duplicate where another process uses this host's id; `null`: nowhere */
   setDuplicate(duplicate: string | null): void {
     this.#duplicate = duplicate;
+  }
+
+  setStopping(): void {
+    this.#isStopping = true;
   }
 
   /** @param pools with data in the vault that no configuration names. */
@@ -164,6 +169,7 @@ export class ControlState {
       probe: { ...probe, ageMs: Math.min(awakeForMs, probe.ageMs + Math.max(0, nowMs - this.#probe.atMs)) },
       pools: pools.map((pool) => aged(pool, Math.max(0, nowMs - atMs), awakeForMs)),
       ...(opening.length > 0 && { opening }),
+      ...(this.#isStopping && { isStopping: true }),
       ...poolsVersionOf(this.#versions),
       quarantined: this.#quarantine.reason,
       duplicate: this.#duplicate,

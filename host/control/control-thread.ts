@@ -76,6 +76,8 @@ port.on("message", (message: ToThread) => {
       return state.setProbe(message.probe, message.atMs);
     case "decisions":
       return state.setDecisions(message.decisions);
+    case "stopping":
+      return state.setStopping();
     case "duplicate":
       return state.setDuplicate(message.duplicate);
     case "lost-pools":

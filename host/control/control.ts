@@ -90,6 +90,8 @@ export interface Control {
   decisions(decisions: Decisions): void;
   /** Sends where another process uses this host's id; `null`: nowhere. */
   duplicate(duplicate: string | null): void;
+  /** Sends that the host only finishes its last requests, so that nobody takes its silence for a fault. */
+  stopping(): void;
   /** Sends which pools with data in the vault no configuration names. */
   lostPools(pools: readonly string[]): void;
   /** Sends the state of the backups that this host makes. */
@@ -206,6 +208,10 @@ class RunningControl implements Control {
 
   decisions(decisions: Decisions): void {
     this.#post({ type: "decisions", decisions });
+  }
+
+  stopping(): void {
+    this.#post({ type: "stopping" });
   }
 
   duplicate(duplicate: string | null): void {

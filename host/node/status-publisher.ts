@@ -26,7 +26,7 @@ export interface HostStatusPublisherOptions {
   readonly home: HostHome | undefined;
   readonly scheduler: PoolScheduler;
   readonly vault: Vault;
-  readonly control: Pick<Control, "publish" | "probe" | "duplicate">;
+  readonly control: Pick<Control, "publish" | "probe" | "duplicate" | "stopping">;
   /** Whether this host was removed from the cluster. It then leaves no files in the vault. */
   readonly removed: boolean;
   /** Returns the current time between two write probes; see `vault-capabilities.ts`. */
@@ -47,6 +47,7 @@ export interface HostStatusPublisherOptions {
 const LATE_MS = 2000;
 
 export class HostStatusPublisher {
+  readonly #control: HostStatusPublisherOptions["control"];
   readonly #reporter: StatusReporter;
   readonly #statusFileWriter: StatusFileWriter | null;
   readonly #duplicateWatch: DuplicateWatch | null;
@@ -55,6 +56,7 @@ export class HostStatusPublisher {
   constructor(options: HostStatusPublisherOptions) {
     const { self, bootId, place, home, scheduler, vault, control, clock, removed, probeIntervalMs, reportMs, rest } =
       options;
+    this.#control = control;
     const isProvenBy = (beganMs: number): boolean =>
       rest !== null && clock.monotonicMs() - beganMs < rest.provenMs && scheduler.vaultTroubledMs() < beganMs;
     const mustRead = (sinceMs: number): boolean => rest !== null && scheduler.vaultTroubledMs() > sinceMs;
@@ -97,6 +99,7 @@ export class HostStatusPublisher {
   stop(): void {
     this.stopPublishing();
     this.#reporter.stop();
+    this.#control.stopping();
   }
 }
 

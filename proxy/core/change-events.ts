@@ -127,9 +127,9 @@ const isAway = ({ writesSinceMs, report }: HostHealth): boolean =>
   writesSinceMs === null &&
   ((report.body.probe.ok && !isTooBusyToWrite(report.body) && !hasLeft(report.body)) || isVaultAway(report.body.probe));
 
-/** A host that stops writes no more probes, and may wait for its last requests for some seconds. */
-const hasLeft = ({ pools }: HostReport): boolean =>
-  pools.length > 0 && pools.every(({ role }) => role === "fenced" || role === "offline");
+/** A host that stops writes no more probes, and may wait for its last requests for some seconds. Of an older one only the roles show it. */
+const hasLeft = ({ pools, isStopping }: HostReport): boolean =>
+  isStopping === true || (pools.length > 0 && pools.every(({ role }) => role === "fenced" || role === "offline"));
 
 export function quarantineEvents(before: HostHealth, { host, report }: HostHealth): ChangeEvent[] {
   const reason = report?.body.quarantined ?? null;

@@ -209,7 +209,7 @@ function heardHost(health: HostHealth, { nowMs, rules }: StatusSource): HeardHos
 function presentReason(health: HostHealth): string | null {
   const { verdict, control } = health;
   if (verdict.type !== "down") return "reason" in verdict ? verdict.reason : null;
-  if (isUnreached(health)) return "data-unreachable";
+  if (isUnreached(health)) return health.report?.body.isStopping === true ? "stopping" : "data-unreachable";
   return control.lastFailure === null ? verdict.reason : DOWN_REASONS[control.lastFailure];
 }
 

@@ -110,6 +110,8 @@ export const HostReport = Type.Object({
   pools: Type.Array(PoolReport, { maxItems: 1024 }),
   /** Configured pools that the host has not opened yet, because it is starting; absent: none, or an older host. */
   opening: Type.Optional(Type.Array(Id, { maxItems: 1024 })),
+  /** The host has left its pools and its data address, and ends after its last requests. Absent: no, or an older host. */
+  isStopping: Type.Optional(Type.Literal(true)),
   /** Names this state of `pools`, ages aside; absent: the host always sends all of them. */
   poolsVersion: Type.Optional(Hex128),
   /** Why the host distrusts its own clock; `null` or absent if it does not. */

@@ -78,6 +78,8 @@ export class SimControl implements Control {
 
   duplicate(): void {}
 
+  stopping(): void {}
+
   backups(): void {}
 
   lostPools(): void {}

@@ -84,6 +84,8 @@ const RUNS: Readonly<Record<string, string>> = {
 /** A host that this proxy never heard of has no version. */
 function whyStart({ reason, version }: Pick<HostStatus, "reason" | "version">): string {
   if (version === null) return "It has never answered this proxy. On its machine:";
+  if (reason === "stopping")
+    return "It was told to stop, and finishes its last requests first. A supervisor may start it by itself. Otherwise, on its machine:";
   if (reason === "missed") return "It does not answer at all: look for its machine and its network first. Then, on it:";
   return "Its machine answers, its process has ended. A supervisor may start it by itself. Otherwise, on it:";
 }

@@ -1,5 +1,7 @@
 /** The doctor and the forecast on a cluster of real processes: no findings on a healthy one, and each problem is found. */
+import { once } from "node:events";
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { systemClock } from "../../../shared/system-clock.ts";
@@ -49,6 +51,25 @@ test("the doctor finds nothing wrong with a healthy cluster", async () => {
     everyMs: 500,
   });
   expect(last).toEqual({ code: 0, errors: [] });
+});
+
+test("a host that stops and still has a request is called so, and neither the vault nor a firewall is blamed", async () => {
+  const id = (await nodes.primary()) === "host-a" ? "host-b" : "host-a";
+  const upload = connect(nodes.hosts.get(id)?.listen ?? 0, "127.0.0.1").on("error", () => undefined);
+  const fields = "Host: a\r\nContent-Type: application/json\r\nContent-Length: 2\r\nExpect: 100-continue";
+  upload.write(`PUT /spaces/slow HTTP/1.1\r\n${fields}\r\n\r\n`);
+  await once(upload, "data");
+  const ended = nodes.signal(id, "SIGTERM");
+  const shown = async () => (await nodes.status()).hosts.find((host) => host.id === id);
+  await until(async () => (await shown())?.health === "down", { everyMs: 100 });
+  expect(await shown()).toMatchObject({ reason: "stopping" });
+  expect((await doctor()).errors.map(({ text }) => text)).toEqual([
+    `${id} is stopping, and finishes its last requests`,
+  ]);
+  upload.destroy();
+  await ended;
+  nodes.start(id);
+  await until(async () => (await doctor()).code === 0, { everyMs: 500 });
 });
 
 test("the forecast names the host that then takes over, and events tell of it", async () => {

@@ -67,3 +67,10 @@ test("a proxy does not blame the vault for a host that stops, and waits for its 
   world.after(250).heard(B, report(B, { fence: fence(A, 1), role: "fenced" }, { probe: { ...wrote, ageMs: 8000 } }));
   expect(told(world)).toEqual([]);
 });
+
+test("nor does it blame the vault if that host had become a standby before it stopped", () => {
+  const world = heard(new World().atWork(), wrote);
+  world.effects = [];
+  world.after(250).heard(B, report(B, { fence: fence(A, 1) }, { probe: { ...wrote, ageMs: 8000 }, isStopping: true }));
+  expect(told(world)).toEqual([]);
+});

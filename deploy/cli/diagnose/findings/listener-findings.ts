@@ -204,15 +204,24 @@ function late(
   );
 }
 
-function hostFindings({ host, refusal, unreached }: HostFacts, facts: DoctorFacts): readonly FindingLine[] {
+function hostFindings({ host, report, refusal, unreached }: HostFacts, facts: DoctorFacts): readonly FindingLine[] {
   const { id, control, advertise } = host;
   if (refusal !== null)
     return [refusalFinding(id, refusal, { at: formatAddress(control), key: "control", unreached }, facts)];
+  if (report?.isStopping === true) return [stopping(id)];
   // A host listens there as soon as it has its vault.
   return unreached === null
     ? []
     : [blocked(id, advertise, unreached, { follows: [[trouble.vault, trouble.unwritable(id)]] })];
 }
+
+const stopping = (id: string): FindingLine =>
+  passingError(
+    SUBJECT,
+    `${id} is stopping, and finishes its last requests`,
+    `wait until it has ended, at most for takeover.finish. Then start ${id}, unless a supervisor does`,
+    { states: [trouble.node(id)] },
+  );
 
 const blocked = (id: string, advertise: Address, unreached: string, links: Links = {}): FindingLine =>
   passingError(

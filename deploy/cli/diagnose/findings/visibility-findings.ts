@@ -22,7 +22,8 @@ const SLOW_MS = 250;
 
 export function visibilityFindings(facts: DoctorFacts): readonly FindingLine[] {
   const starting = respondingHosts(facts).filter(({ report }) => isOnlyStarting(report.probe));
-  const hosts = respondingHosts(facts).filter(({ report }) => !isOnlyStarting(report.probe));
+  // A host that stops writes nothing any more, and has a finding of the listeners.
+  const hosts = respondingHosts(facts).filter(({ report }) => !isOnlyStarting(report.probe) && !report.isStopping);
   const [away, others] = [hosts.filter(isAway(facts)), hosts.filter((host) => !isAway(facts)(host))];
   return [
     ...starting.map(({ host: { id } }) =>
