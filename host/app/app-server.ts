@@ -126,7 +126,10 @@ export class AppServer {
       bodyLimit: bodyLimitBytes,
       trustProxy: trustedProxies === undefined ? true : [...trustedProxies],
       routerOptions: { maxParamLength: MAX_PARAM_LENGTH },
-      frameworkErrors: sendErrorResponse,
+      frameworkErrors: (error, request, reply) => {
+        endRefusedUpgrade(reply.raw);
+        sendErrorResponse(error, request, reply);
+      },
       return503OnClosing: false,
       forceCloseConnections: false,
     });
@@ -152,6 +155,17 @@ function answerUnknownRoutes(fastify: FastifyInstance): void {
   }
 }
 
+/**
+ * The HTTP server gives up the connection of a request for a WebSocket. If the request gets an ordinary response, nobody
+ * else may close the connection, and a host that stops would wait for it.
+ */
+function endRefusedUpgrade(response: ServerResponse): void {
+  const { req } = response;
+  if (!("upgrade" in req) || req.upgrade !== true) return;
+  response.shouldKeepAlive = false;
+  response.once("finish", () => req.socket.destroySoon());
+}
+
 /** People paste it from a server of their own. While the application loads it does nothing, because the loading would never end. */
 function warnOfListening(fastify: FastifyInstance, log: FastifyBaseLogger, isLoading: () => boolean): void {
   const listen = fastify.listen.bind(fastify) as (...options: readonly unknown[]) => unknown;
@@ -174,6 +188,7 @@ interface ScopeParts {
 /** Adds the scopes before the application's own hooks, so that a scope sees the first byte of the body. */
 function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, slips, clock }: ScopeParts): void {
   fastify.addHook("onRequest", (request, reply, done) => {
+    endRefusedUpgrade(reply.raw);
     if (request.socket.remoteAddress === undefined) leaveOutUnknown(request);
     try {
       const force = (answer: FastifyReply, failure: HotspareError): void => forceFields(answer, failure, access);
