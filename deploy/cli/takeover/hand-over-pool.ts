@@ -70,8 +70,9 @@ export async function moveToNext(
     return { from: host.id, answer: await link.send("handover", node, body, timeoutMs) };
   } catch (error) {
     if (dryRun || !isHotspareError(error) || error.code !== "HS_HANDOVER_REFUSED") throw error;
-    const fence = await awaitWork(link, pool, poolEntryIn(report, pool)?.fence?.epoch ?? 0);
-    if (fence === null || fence.owner === host.id || (to !== null && fence.owner !== to)) throw error;
+    const { fence, change } = await awaitWork(link, pool, poolEntryIn(report, pool)?.fence?.epoch ?? 0);
+    if (fence === null || fence.owner === host.id || (to !== null && fence.owner !== to))
+      throw change === null ? error : new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change });
     const pauseMs = clock.monotonicMs() - beganMs;
     return { from: host.id, answer: { successor: fence.owner, fence, pauseMs, phases: {}, hosts: [] } };
   }
@@ -94,19 +95,38 @@ async function awaitStart(
   }
 }
 
+interface WorkEnd {
+  /** Of the host that serves in the end; `null`: none does. */
+  readonly fence: FenceMessage | null;
+  /** What has happened since the old primary answered; `null`: no host worked on, so that answer still holds. */
+  readonly change: string | null;
+}
+
 /**
  * The old primary waits no longer than `takeover.timeout`, but the move goes on while the next host does something that
- * takes longer, such as a schema entry. Returns the fence of the host that serves in the end; `null`: none does.
+ * takes longer, such as a schema entry. If that fails, another host needs a moment to take the pool.
  */
-async function awaitWork(link: ClusterClient, pool: PoolId, epoch: number): Promise<FenceMessage | null> {
-  for (;;) {
+async function awaitWork(link: ClusterClient, pool: PoolId, epoch: number): Promise<WorkEnd> {
+  const { clock, config } = link;
+  for (let workedMs: number | null = null; ; await sleep(clock, LOOK_MS)) {
     const snapshot = await link.snapshot();
     const serving = findServing(snapshot, pool);
-    const fence = (serving && poolEntryIn(serving.report, pool)?.fence) ?? null;
-    if (fence !== null && fence.epoch > epoch) return fence;
-    if (enteringIn(snapshot, pool) === null) return null;
-    await sleep(link.clock, LOOK_MS);
+    const newest = (serving && poolEntryIn(serving.report, pool)?.fence) ?? null;
+    const fence = newest !== null && newest.epoch > epoch ? newest : null;
+    if (fence === null && enteringIn(snapshot, pool) !== null) workedMs = clock.monotonicMs();
+    else if (workedMs === null) return { fence, change: null };
+    else if (fence !== null || clock.monotonicMs() - workedMs > config.takeover.timeoutMs)
+      return { fence, change: changeText(snapshot, pool, fence) };
   }
+}
+
+function changeText({ hosts }: ClusterSnapshot, pool: PoolId, fence: FenceMessage | null): string {
+  const problems = hosts.flatMap(({ host: { id }, report }) => {
+    const problem = report === null ? "it does not answer" : poolEntryIn(report, pool)?.schemaProblem;
+    return problem === undefined || id === fence?.owner ? [] : [`${id}: ${problem}`];
+  });
+  const now = fence === null ? "No host serves it: run hotspare doctor" : `${fence.owner} serves it now`;
+  return `it was released, but not taken over as planned${problems.length === 0 ? "" : `: ${problems.join("; ")}`}. ${now}`;
 }
 
 /** Returns why the primary refuses all writes, so that nobody can promise a short pause; `null`: it accepts them, or no host serves. */

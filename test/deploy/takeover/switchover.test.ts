@@ -69,6 +69,27 @@ test("switchover waits for a host that runs a long schema entry, although the ol
   expect([code, out]).toEqual([0, expect.stringContaining("host-b serves pool main in epoch 2")]);
 });
 
+test("switchover names a schema entry that fails after the old primary has given up, and the host that serves then", async () => {
+  const schemaProblem = "Cannot apply the schema entry uniq: UNIQUE constraint failed: big.t";
+  nodes.refuses = () => {
+    nodes.follow("host-a");
+    nodes.report("host-b", { role: "taking-over", work: { what: "runs schema entry long, uniq", forMs: 10_000 } });
+    let looks = 0;
+    nodes.reported = (host) => {
+      if (host !== "host-b") return;
+      looks += 1;
+      if (looks === 2) nodes.follow("host-b", { schemaProblem });
+      if (looks !== 4) return;
+      nodes.serve("host-a", 3);
+      nodes.follow("host-b", { schemaProblem });
+    };
+    return true;
+  };
+  const { code, err } = await switchover("--to", "host-b");
+  expect([code, err]).toEqual([69, expect.stringContaining(`host-b: ${schemaProblem}`)]);
+  expect(err).toContain("host-a serves it now");
+});
+
 test("switchover waits for a host that has just started", async () => {
   const known = nodes.reports.get("host-b");
   nodes.reports.set("host-b", { ...known!, pools: [], opening: ["main"] });

@@ -219,7 +219,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   { unfit: /it ran as number/, mend: RESTORE_ENTRY },
   {
     unfit: ENTRY_FAILED,
-    mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet",
+    mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet. If the entry is right, correct the rows instead; the host then tries again by itself",
     shared:
       "correct the rows of this pool; the host tries again by itself. If the entry itself is wrong, correct it, and keep its present text in its `replaces`, because other pools of this application may have run that. Then restart the hosts that have it, one after the other. See docs/upgrade.md, Several pools with one application",
   },
