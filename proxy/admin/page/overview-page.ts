@@ -66,7 +66,7 @@ export function overviewPage({
     source: html`as <b>${status.self}</b> sees it`,
     server: status.self,
     pages,
-    content: html`${sentence(worst, worst.tone === "moving" ? waitingFor({ events, nowMs }) : null, actions)}
+    content: html`${sentence(worst, worst.tone === "moving" ? waitingFor({ events, nowMs }) : null, actions, calmText(status))}
       ${
         others.length === 0
           ? null
@@ -106,10 +106,16 @@ function waitingFor({ events, nowMs }: Past): string | null {
   return last === undefined ? null : spanText(Math.max(0, nowMs - last.atMs));
 }
 
-/** `clock`: how long requests have waited. */
-function sentence(finding: Finding, clock: string | null, actions: string | null): Html {
+/** Failed jobs are no fault of the cluster, but they stay until a person decides. */
+const calmText = ({ pools }: Pick<ProxyStatus, "pools">): string =>
+  pools.some(({ jobs }) => (jobs?.failed ?? 0) > 0)
+    ? "Some jobs have failed: run them again, or delete them."
+    : "Nothing for you to do.";
+
+/** `clock`: how long requests have waited. `ifCalm`: what follows a finding that all is well. */
+function sentence(finding: Finding, clock: string | null, actions: string | null, ifCalm: string): Html {
   const { tone, headline, detail, steps } = finding;
-  const calm = tone === "ok" ? html`<p><b>Nothing for you to do.</b></p>` : null;
+  const calm = tone === "ok" ? html`<p><b>${ifCalm}</b></p>` : null;
   const more = html`<p>${detail}</p>
     ${calm} ${clock === null ? null : html`<p class="clock">${clock}</p>`}`;
   return html`${say(tone, headline, more)}

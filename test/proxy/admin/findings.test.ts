@@ -27,6 +27,15 @@ describe("the status page begins with", () => {
     expect(pageOf(statusOf(followed()))).toContain("Nothing for you to do.");
   });
 
+  test("a word on failed jobs in place of that, because they wait for a person", () => {
+    const status = statusOf(followed());
+    const counts = { later: 0, waiting: 0, running: 0, failed: 14, donePerMinute: 0, waitMs: 0 };
+    const jobs = { ...counts, unclaimed: [], slow: [], paused: [] };
+    const page = pageOf({ ...status, pools: status.pools.map((pool) => ({ ...pool, jobs })) });
+    expect(page).toContain("Some jobs have failed");
+    expect(page).not.toContain("Nothing for you to do.");
+  });
+
   test("the work that the next host must do first, in place of a promise of one second", () => {
     const status = statusOf(followed());
     const detail = (more: object): string | undefined => {
