@@ -108,7 +108,12 @@ export class CheckedDbs {
         // Scripts are often long, and seldom have a place for a value.
         if (/[?:@$]/.test(sql)) this.#look(sql, [], exec);
       });
-    const prepare = (sql: string): Statement => this.#guard(call, () => this.#statement(sql, db.prepare(sql), call));
+    const prepare = (sql: string, ...values: readonly unknown[]): Statement =>
+      this.#guard(call, () => {
+        if (areValues(values) && this.#missing.find(sql, []) !== null)
+          throw new TypeError("db.prepare takes no values, and runs nothing. Use db.prepare(sql).run(values)");
+        return this.#statement(sql, db.prepare(sql), call);
+      });
     return { prepare, exec };
   }
 
@@ -186,3 +191,7 @@ function refuseIterator(): never {
   const reason = "the function returned an iterator, which ends with it. Call .all() in place of .iterate()";
   throw new HotspareError("HS_WRITE_MISUSE", { reason });
 }
+
+/** Not so are options as for node:sqlite, and the index and list that `texts.map(db.prepare)` passes. */
+const areValues = ([first, second]: readonly unknown[]): boolean =>
+  Array.isArray(first) || (first !== undefined && typeof first !== "object" && !Array.isArray(second));

@@ -289,6 +289,14 @@ export default (async (app, { pool }) => {
     const sql = "update t set name = ? where id = 0";
     return await pool.write(request, (db) => Reflect.apply(db.exec.bind(db), db, [sql, "x"]));
   });
+  app.post("/prepare", async (request) => {
+    const sql = "update t set name = ? where id = 0";
+    return await pool.write(request, (db) => void Reflect.apply(db.prepare.bind(db), db, [sql, "x"]));
+  });
+  app.post("/prepare-each", async (request) => {
+    const texts = ["select ? as name"];
+    return (await pool.write(request, (db) => texts.map(db.prepare.bind(db)).map((one) => one.get("x")))).value;
+  });
   app.post("/audited", { onResponse: async (request) => void (await pool.write(request, bad)) }, async () => "ok");
   app.setNotFoundHandler(async (_request, reply) => await reply.code(404).send("my own page"));
   app.post("/wrong-files", async () => {

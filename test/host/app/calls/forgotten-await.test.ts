@@ -192,6 +192,11 @@ it("values for exec make a request fail", async () => {
   await until(() => logged.some(({ err }) => err?.message.includes("db.exec takes no values")));
 });
 
+it("values for prepare make a request fail, but not what map passes to it", async () => {
+  expect([await post("/prepare-each"), await post("/prepare")]).toEqual(["200", "500"]);
+  await until(() => logged.some(({ err }) => err?.message.includes("db.prepare takes no values")));
+});
+
 it("the log names a write that a hook makes with a request after its answer", async () => {
   expect(await post("/audited")).toBe("200");
   await until(() => JSON.stringify(logged).includes(`takes null in place of the request, at ${APP}`));
