@@ -82,6 +82,12 @@ export const vaultPath: Check<string, "path"> = {
 export const backupPlace: Check<string> = {
   ...writtenPath,
   accepted: `${writtenPath.accepted}, or s3://bucket/prefix`,
+  suggest: (raw) => {
+    const [, bucket] = /^s3:\/\/([^/]*)/i.exec(raw) ?? [];
+    if (bucket === undefined) return writtenPath.suggest?.(raw) ?? null;
+    const rule = bucketName.parse(bucket) === undefined ? bucketName.accepted : `a prefix of ${bucketPrefix.accepted}`;
+    return `s3://bucket/prefix, with ${rule}`;
+  },
   parse: (raw) => {
     const [, bucket, prefix = ""] = /^s3:\/\/([^/]*)(?:\/(.*))?$/i.exec(String(raw)) ?? [];
     if (bucket === undefined) return writtenPath.parse(raw);

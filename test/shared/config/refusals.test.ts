@@ -596,6 +596,13 @@ const CASES: Readonly<Record<string, Case>> = {
     found: "s3://my-bucket/a",
     accepted: "a path; a relative one starts at the file",
   },
+  "a backup in a bucket whose name is too short": {
+    text: add("backup: [{ to: s3://bk/shop }]"),
+    line: EXAMPLE.split("\n").length,
+    key: "backup[0].to",
+    found: "s3://bk/shop",
+    accepted: "s3://bucket/prefix, with the name of a bucket: 3 to 63",
+  },
   "two secrets": {
     text: swap("cluster.key }", "cluster.key, env: SECRET }"),
     line: 2,
