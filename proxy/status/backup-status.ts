@@ -61,6 +61,11 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
     () =>
       "copy the file of backup[].key from the machine that began the backup to all others, keep their old files, and restart their hosts. If all have the same file, the backup is damaged; see docs/backup.md",
   ],
+  [
+    "the backups that were there are gone",
+    () =>
+      "mount its disk on each host's machine; copying then goes on by itself. If the backups were deleted, write another empty folder or prefix into backup[].to, and restart the hosts one after the other",
+  ],
   ["is missing in the vault", (pool) => `run hotspare checkpoint --pool ${pool}: the backup goes on from there`],
   ["but a later fence refers to it", () => LOST_FENCE_CURE],
 ];

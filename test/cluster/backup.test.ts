@@ -1,6 +1,6 @@
 /** Backups of a cluster that serves: copied by a standby, complete at every moment, and enough to begin again. */
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
@@ -127,6 +127,32 @@ async function adopt(nodes: Nodes, copy: string, ids: readonly string[]): Promis
 }
 
 const [served, backups] = [temporaryFolder(), temporaryFolder()];
+
+test("the doctor's advice for a backup that somebody has emptied leads to a new one", async () => {
+  const { nodes, copy } = await backedUpCluster();
+  const writers = new Writers({ url: () => nodes.url(), clients: 1, space: "load", restMs: 100 });
+  const PATIENTLY = { everyMs: 500 };
+  const isComplete = (name: string) => async () =>
+    (await nodes.output("status")).match(new RegExp(`${name}: complete until \\d+ m?s ago`)) !== null;
+  await until(isComplete("copy"), PATIENTLY);
+  for (const name of readdirSync(copy)) rmSync(join(copy, name), { recursive: true, maxRetries: 10 });
+  const advice = "write another empty folder or prefix into backup[].to, and restart the hosts one after the other";
+  await until(async () => (await nodes.output("doctor", "--json")).includes(advice), PATIENTLY);
+
+  mkdirSync(join(nodes.folder, "second"));
+  writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replace("./copy", "./second"));
+  for (const host of nodes.hosts.keys()) {
+    await nodes.signal(host, "SIGTERM");
+    nodes.start(host);
+    await until(async () => ["standby", "primary"].includes((await nodes.report(host))?.role ?? ""));
+  }
+  await writers.stop();
+  await until(async () => {
+    const found = await restored(nodes, join(nodes.folder, "second")).catch(() => new Set());
+    return writers.acknowledged.every(({ id }) => found.has(id));
+  }, PATIENTLY);
+  expect(await nodes.output("doctor", "--json")).not.toContain(advice);
+});
 
 test("backup adopt refuses the folder in which the original runs its server, and creates nothing", async () => {
   const server = join(import.meta.dirname, "../../examples/notes/server.js");
