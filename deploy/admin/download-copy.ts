@@ -6,16 +6,19 @@ import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { CommandLine } from "../../shared/config/settings/checks.ts";
-import { HotspareError } from "../../shared/errors.ts";
+import { timeZone } from "../../shared/config/settings/schedule-checks.ts";
+import { HotspareError, misused } from "../../shared/errors.ts";
 import { runCommand } from "../../shared/runtime/commands/run-command.ts";
-import { POOL, poolOf, type Field } from "../cli/cluster/operation.ts";
+import { POOL, poolOf, type Field, type Order } from "../cli/cluster/operation.ts";
 import type { CommandContext, PoolOption } from "../cli/terminal/command.ts";
 import { commandLine } from "../cli/terminal/command-line.ts";
 import { formatBytes } from "../cli/terminal/format-bytes.ts";
+import { readPastTime } from "../cli/terminal/past-time.ts";
 import type { PageOperation } from "./operation.ts";
 
 interface CopyOptions extends PoolOption {
   readonly at?: string;
+  readonly zone?: string;
 }
 
 const AT: Field = {
@@ -24,6 +27,10 @@ const AT: Field = {
   label: "The state at this time; default: now",
   example: "yesterday 10:42",
 };
+/** The script of the page enters that of the viewer, because all times that it shows are in that zone. */
+const ZONE: Field = { name: "zone", label: "Its time zone; default: that of this proxy", example: "Europe/Berlin" };
+/** Lines of the command that say which commit it chose, and why that may be the wrong one. */
+const CHOICE = /the last commit until then|a clock was wrong/;
 const HOUR_MS = 3_600_000;
 const PREFIX = "hotspare-copy-";
 /** Folders with copies, which contain everything. They end with this process. */
@@ -32,24 +39,28 @@ process.on("exit", () => kept.forEach(remove));
 
 export const downloadCopy: PageOperation<CopyOptions> = {
   title: "Download a copy",
-  fields: [POOL, AT],
+  fields: [POOL, AT, ZONE],
   asksFirst: true,
   plan: async (order) => {
     const pool = poolOf(order);
-    const { at } = order.options;
+    const moment = momentOf(order);
     return {
       question: `Make a copy of ${pool}?`,
       effects: [
+        ...(moment === null ? [] : [`The copy has the state of ${moment.text}.`]),
         `This proxy reads the state of ${pool} from the vault, and writes it to its own disk. Nothing else changes.`,
         "It deletes the file after an hour.",
       ],
       button: "Make the copy",
-      command: commandLine("hotspare", ...wordsOf(pool, at), "--to", `${pool}.db`),
+      command: commandLine("hotspare", ...wordsOf(pool, moment), "--to", `${pool}.db`),
+      // "10 minutes ago" must not move while the person reads.
+      ...(moment !== null && { agreed: { at: moment.iso } }),
     };
   },
   run: async (order) => {
-    const { client, context, options } = order;
+    const { client, context } = order;
     const pool = poolOf(order);
+    const moment = momentOf(order);
     dropOldCopies();
     const folder = mkdtempSync(join(tmpdir(), `${PREFIX}${process.pid}-`));
     kept.add(folder);
@@ -60,19 +71,21 @@ export const downloadCopy: PageOperation<CopyOptions> = {
     try {
       const { file: config } = client.config;
       const [state, archive] = [join(folder, `${pool}.db`), join(folder, `${pool}.tar.gz`)];
-      const words = [...wordsOf(pool, options.at), "--to", state, "--config", config];
+      const words = [...wordsOf(pool, moment), "--to", state, "--config", config];
       context.onStep?.(`reading the state of ${pool} from the vault`);
-      await perform(
+      const output = await perform(
         [process.execPath, ...process.execArgv, process.argv[1] ?? "", ...words],
         { pool, folder },
         context,
       );
+      for (const line of output.split("\n")) if (CHOICE.test(line)) context.onStep?.(line);
       // An existing server has a folder.
       const isFolder = statSync(state).isDirectory();
       if (isFolder) await perform(["tar", "-czf", archive, "-C", state, "."], { pool, folder }, context);
       const file = isFolder ? archive : state;
       context.clock.after(HOUR_MS, drop);
-      return { text: `The copy of ${pool} is ready, with ${formatBytes(statSync(file).size)}`, result: { pool }, file };
+      const what = moment === null ? pool : `${pool} as it was at ${moment.text}`;
+      return { text: `The copy of ${what} is ready, with ${formatBytes(statSync(file).size)}`, result: { pool }, file };
     } catch (error) {
       drop();
       throw error;
@@ -82,25 +95,48 @@ export const downloadCopy: PageOperation<CopyOptions> = {
 
 const remove = (folder: string): void => rmSync(folder, { recursive: true, force: true });
 
-const wordsOf = (pool: string, at: string | undefined): readonly string[] => [
+interface Moment {
+  readonly iso: string;
+  /** For people, with its zone. */
+  readonly text: string;
+}
+
+/** Returns the time that the person means; `null`: the present. @throws {HotspareError} HS_USAGE */
+function momentOf({ options: { at, zone: given }, context }: Order<CopyOptions>): Moment | null {
+  if (at === undefined) return null;
+  const zone = given ?? new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  if (timeZone.parse(zone) === undefined) throw misused(`zone: found ${zone}, expected ${timeZone.accepted}`);
+  const found = readPastTime(at, { nowMs: context.clock.wallMs(), zone });
+  if ("problem" in found) throw misused(`at: found ${at}. ${found.problem}`);
+  const date = new Date(found.atMs);
+  // In Swedish the date is written as in ISO 8601.
+  return { iso: date.toISOString(), text: `${date.toLocaleString("sv-SE", { timeZone: zone })} (${zone})` };
+}
+
+const wordsOf = (pool: string, moment: Moment | null): readonly string[] => [
   "restore",
   "--pool",
   pool,
-  ...(at === undefined ? [] : ["--at", at]),
+  ...(moment === null ? [] : ["--at", moment.iso]),
 ];
 
-/** @throws {HotspareError} HS_RESTORE_FAILED with the last line of the command. */
+/** Returns the end of its output. @throws {HotspareError} HS_RESTORE_FAILED with the last line of the command. */
 async function perform(
   command: CommandLine,
   { pool, folder }: { readonly pool: string; readonly folder: string },
   { clock, env }: CommandContext,
-): Promise<void> {
+): Promise<string> {
   const limit = new AbortController();
   const cancel = clock.after(HOUR_MS, () => limit.abort(new Error("it has taken an hour")));
   const run = { command, folder, env, input: "", clock, limitMs: HOUR_MS, signal: limit.signal };
   const ended = await runCommand(run).finally(cancel);
-  if (ended.type === "done") return;
-  const last = ended.output.trimEnd().split("\n").at(-1)?.trim();
+  if (ended.type === "done") return ended.output;
+  const last = ended.output
+    .trimEnd()
+    .split("\n")
+    .at(-1)
+    ?.trim()
+    .replace(/^hotspare: /, "");
   throw new HotspareError("HS_RESTORE_FAILED", { pool, reason: last || ended.reason });
 }
 

@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { DatabaseSync } from "node:sqlite";
 import type { Browser, Locator, Page } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { until } from "../until.ts";
 import { execFile } from "node:child_process";
 import { join } from "node:path";
@@ -170,6 +170,21 @@ describe.skipIf(why !== null).each(["mouse", "keyboard"] as const)(
       expect(copy.prepare("pragma integrity_check").get()).toEqual({ integrity_check: "ok" });
       expect(copy.prepare("select space from spaces").all()).toContainEqual({ space: "copied" });
       copy.close();
+    });
+
+    test("reads the time of a copy in the zone of the viewer, and says which moment it is", async () => {
+      const far = await browser.newPage({ timezoneId: "Asia/Kolkata" });
+      onTestFinished(() => far.close());
+      await far.goto((await nodes.command("dashboard")).trim());
+      await far.getByLabel("More for main").click();
+      await far.getByRole("link", { name: "Download a copy…" }).click();
+      await far.waitForLoadState();
+      await far.getByLabel("The state at this time").fill("2020-01-02 10:42");
+      await far.getByRole("button", { name: "Continue" }).click();
+      await far.getByText(/^The copy has the state of 2020-01-02 10:42:00 \(Asia\/(?:Kolkata|Calcutta)\)/).waitFor();
+      expect(await far.locator(".cmd code").innerText()).toContain("--at 2020-01-02T05:12:00.000Z");
+      await far.getByRole("button", { name: "Make the copy" }).click();
+      await far.getByText(/cannot be restored as it was at 2020-01-02/).waitFor();
     });
 
     test("an open menu follows what others do", async () => {

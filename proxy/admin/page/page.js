@@ -42,8 +42,9 @@ async function refresh() {
 function dressed(main) {
   for (const time of main.querySelectorAll("time[datetime]"))
     time.textContent = new Date(time.dateTime).toLocaleString([], { dateStyle: "short", timeStyle: "medium" });
-  for (const zone of main.querySelectorAll(".zone"))
-    zone.textContent = `Times are those of ${Intl.DateTimeFormat().resolvedOptions().timeZone}.`;
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
+  for (const zone of main.querySelectorAll(".zone")) zone.textContent = `Times are those of ${timeZone}.`;
+  for (const field of main.querySelectorAll("label input[name=zone]")) field.value ||= timeZone;
   for (const command of main.querySelectorAll(".cmd")) {
     // Only a live page has several. Beside the button of an operation, its command would sound like a second one.
     const label = main.matches("#now") ? `Copy ${command.textContent.trim()}` : null;
