@@ -3,7 +3,7 @@ import { NO_NEW_CONNECTIONS } from "../../../shared/tls/reported-concerns.ts";
 import { authorityCure } from "../../../shared/tls/tls-concerns.ts";
 import { certificateCure } from "../issued-certificates.ts";
 import { sentence, step, warn, type Finding } from "./finding.ts";
-import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
+import { lastingError, passingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
 import type { Around, JudgedView } from "./judged-view.ts";
 
 const REPLACE = step(
@@ -28,10 +28,15 @@ const RENEW =
 
 const isOfTrial = ({ reason }: Concern): boolean => reason.includes(NO_NEW_CONNECTIONS);
 
+const isByWrongClock = ({ reason, hasOddClock }: Concern): boolean => hasOddClock && reason.includes("expired on");
+
+/** A clock that is less ahead ends no certificate much before its time. */
+const FAR_AHEAD_MS = 60_000;
+
 /** Returns what to do if the certificate itself may be good; `null`: it has to be replaced. */
 function caCure(concern: Concern): string | null {
-  const { id, reason, isQuarantined } = concern;
-  if (reason.includes("is not valid before") || (isQuarantined && reason.includes("expired on")))
+  const { id, reason } = concern;
+  if (reason.includes("is not valid before") || isByWrongClock(concern))
     return `${setClockOf(`the machine of ${id}`)}. If it is right, replace the certificate`;
   if (isOfTrial(concern) && reason.includes("altnames")) return NAME;
   if (isOfTrial(concern) && /purpose/i.test(reason)) return USAGES;
@@ -47,9 +52,10 @@ export function certificateFindings(
   readonly causes: readonly Finding[];
   readonly others: readonly Finding[];
 } {
-  const found = [...hosts, ...proxies].flatMap(({ id, certificates: own = [], quarantined = null }) =>
-    own.map((one) => ({ id, isQuarantined: quarantined !== null, ...one })),
-  );
+  const found = [...hosts, ...proxies].flatMap(({ id, certificates: own = [], quarantined = null, clockOffsetMs }) => {
+    const hasOddClock = quarantined !== null || (clockOffsetMs ?? 0) > FAR_AHEAD_MS;
+    return own.map((one) => ({ id, hasOddClock, ...one }));
+  });
   const all = found.filter(({ reason }) => certificateCure(reason) === null);
   const issued = found.filter(({ reason }) => certificateCure(reason) !== null);
   const expiring = all.filter((one) => !one.isRejected);
@@ -94,8 +100,8 @@ interface Concern {
   readonly id: string;
   readonly reason: string;
   readonly isRejected: boolean;
-  /** The node distrusts its clock, by which it has judged the certificate. */
-  readonly isQuarantined: boolean;
+  /** The node distrusts its clock, by which it has judged the certificate, or that clock is far ahead. */
+  readonly hasOddClock: boolean;
 }
 
 function finding(concerns: readonly Concern[], headline: string, around: Around): readonly Finding[] {
@@ -121,6 +127,10 @@ function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Aroun
     const mend = certificateCure(first.reason) ?? caCure(first) ?? replace;
     const text = `${names}: ${first.reason}`;
     const links = { states: same.map(({ id }) => trouble.certificate(machineOf(id))) };
+    if (first.isRejected && same.every(isByWrongClock))
+      return [
+        passingError("certificates", text, mend, { ...links, follows: [same.map(({ id }) => trouble.clock(id))] }),
+      ];
     return [first.isRejected ? lastingError("certificates", text, mend, links) : warning("certificates", text, mend)];
   });
 }

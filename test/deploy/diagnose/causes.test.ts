@@ -297,3 +297,19 @@ test.each([
   const found = JSON.stringify(diagnose(facts({ hosts: [primary, waiting], differences })));
   expect(found.includes("run with another configuration")).toBe(isNamed);
 });
+
+test("a certificate that has expired only by a clock that is years ahead stands below that clock", () => {
+  const reason = "tls.control.cert: the certificate of CN=m2 expired on 2027-12-27T10:03:14.000Z";
+  const ahead = { clockOffsetMs: 9e10, certificates: [{ reason, isRejected: true }] };
+  const findings = diagnose(
+    facts({
+      status: { ...status, proxies: status.proxies.map((one) => (one.id === "proxy-2" ? { ...one, ...ahead } : one)) },
+      proxies: proxies.map((one) =>
+        one.proxy.id === "proxy-2" ? { ...one, refusal: { cause: "clock", reason: "too far apart" } } : one,
+      ),
+    }),
+  );
+  const errors = findings.filter(({ level }) => level === "error");
+  expect(errors.filter(({ cause }) => cause === null)).toMatchObject([{ subject: "clocks" }]);
+  expect(errors.find(({ text }) => text.includes(reason))).toMatchObject({ stays: false });
+});
