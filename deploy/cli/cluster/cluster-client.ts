@@ -322,7 +322,7 @@ function wayOut(snapshot: ClusterSnapshot, pool: PoolId): string {
   if (entering !== null) return `. ${entering}, and serves after that: wait for it`;
   const isAble = hosts.some(({ report }) => {
     const entry = report && poolEntryIn(report, pool);
-    return entry?.role === "standby" && entry.alarm === null && entry.unfit === null;
+    return report?.probe.ok === true && entry?.role === "standby" && entry.alarm === null && entry.unfit === null;
   });
   return isAble ? `. Run hotspare failover --pool ${pool} to let a standby take over` : "";
 }

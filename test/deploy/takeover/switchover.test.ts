@@ -123,6 +123,10 @@ test("switchover without a primary names failover as the way, as during a mainte
   );
   for (const host of ["host-b", "host-c"]) nodes.follow(host, { unfit: "restoring" });
   expect((await switchover()).err).not.toContain("hotspare failover");
+  nodes.follow("host-b");
+  const probe = { ok: false, ageMs: 9000, latencyMs: 0, reason: "ENOSPC" };
+  nodes.reports.set("host-b", { ...nodes.reports.get("host-b")!, probe });
+  expect((await switchover()).err).not.toContain("hotspare failover");
 });
 
 describe("switchover of a pool that runs a server", () => {
