@@ -13,7 +13,7 @@ import { loadApp } from "../../../host/runtime/load-app.ts";
 import type { LoadedApp } from "../../../host/app/app.ts";
 import { entriesFor, type SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { foldName, withoutComments } from "../../../host/store/sqlite/sql-tokens.ts";
-import { lockDataFolder } from "../../../host/platform/data-lock.ts";
+import { lockDataFolder, type Unlock } from "../../../host/platform/data-lock.ts";
 import { currentConfigIfKnown } from "../cluster/current-config.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
@@ -107,6 +107,17 @@ async function run(file: string, options: ImportOptions, context: CommandContext
   }
 }
 
+/** @throws {HotspareError} HS_DATA_LOCKED with what to do, because the other process is usually the host. */
+function lockBesideHost(directory: string): Unlock {
+  try {
+    return lockDataFolder(directory);
+  } catch (error) {
+    if (!isHotspareError(error) || error.code !== "HS_DATA_LOCKED") throw error;
+    const message = `${error.message}. Stop the hosts first. Only a pool that no host has served yet takes an import; see docs/import-export.md`;
+    throw new HotspareError(error.code, { directory }, { cause: error, message });
+  }
+}
+
 /** Works in the data folder of the host, which no other process may use meanwhile. */
 async function importInto(
   place: Place,
@@ -117,7 +128,7 @@ async function importInto(
   const { config, host, app, pool } = place;
   checkDataFolder(host.data, vaultPlace(config, host.id));
   const giveAway = giverFor(host.data);
-  const unlock = lockDataFolder(host.data);
+  const unlock = lockBesideHost(host.data);
   const folder = join(host.data, "import");
   const spinner = new Spinner(context, `reading ${source.file}`);
   const { progress } = spinner;

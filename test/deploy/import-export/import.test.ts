@@ -460,7 +460,7 @@ describe("hotspare import refuses", () => {
     const unlock = lockDataFolder(pool.path("data/host-a"));
     const { code, err } = await importFile();
     unlock();
-    expect(err).toContain("HS_DATA_LOCKED");
+    expect(err).toMatch(/Stop the hosts first.*HS_DATA_LOCKED/);
     expect(code).toBe(69);
   });
 
