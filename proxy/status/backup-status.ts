@@ -59,7 +59,7 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
   [
     "cannot be decrypted with the keys",
     () =>
-      "copy the file of backup[].key from the machine that began the backup to all others, keep their old files, and restart their hosts. If all have the same file, the backup is damaged; see docs/backup.md",
+      "copy the file of backup[].key from the machine that began the backup to all others, keep their old files, and restart their hosts. If all have the same file, add the line of a former key to it. If it never had another key, the backup is damaged; see docs/backup.md",
   ],
   [
     "the backups that were there are gone",

@@ -35,7 +35,9 @@ export function registerKey(group: Command, context: CommandContext, purpose: Ke
 
 async function make(file: string, purpose: KeyPurpose, { print }: CommandContext): Promise<void> {
   const text = `${await generateIdentity()}\n`;
-  failingAs("HS_OUTPUT_UNWRITABLE", { file }, () => createFile(file, { text, mode: PRIVATE_FILE }));
+  const isNew = failingAs("HS_OUTPUT_UNWRITABLE", { file }, () => createFile(file, { text, mode: PRIVATE_FILE }));
+  if (!isNew)
+    return print(`${file} exists, and was not changed. To exchange its key, see docs/${purpose}.md, Encryption`);
   print(`created ${file}. Keep one copy away from the machines of the cluster: without it nobody can read`);
   print(
     `${ENCRYPTED[purpose]}, and a site that burns down takes its keys with it. Say where it is, and copy the file to every machine:`,

@@ -1,5 +1,5 @@
 /** The key of backups, and the confirmation that a copy of it is away from the machines. */
-import { mkdtempSync, rmSync, statSync } from "node:fs";
+import { mkdtempSync, rmSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -32,4 +32,23 @@ test("backup key --stored changes no file that has no key, and wants a place", a
   await hotspare(["backup", "key", file]);
   expect((await hotspare(["backup", "key", file, "--stored", " "])).err).toContain("say where the copy is");
   expect(readKeyNote(file)).toBeNull();
+});
+
+test("the note on an old key does not count for a new one in the same file", async () => {
+  const [file, other] = [newFile(), newFile()];
+  await hotspare(["backup", "key", file]);
+  await hotspare(["backup", "key", file, "--stored", "safe"]);
+  await hotspare(["backup", "key", other]);
+  writeFileSync(file, readFileSync(other, "utf8") + readFileSync(file, "utf8").trimEnd());
+  expect(readKeyNote(file)).toBeNull();
+  await hotspare(["backup", "key", file, "--stored", "bank"]);
+  expect([readBackupKeys(file).length, readKeyNote(file)]).toEqual([2, "bank"]);
+});
+
+test("backup key does not say that it has created a file that exists", async () => {
+  const file = newFile();
+  await hotspare(["backup", "key", file]);
+  const keys = readBackupKeys(file);
+  const { out } = await hotspare(["backup", "key", file]);
+  expect([out, readBackupKeys(file)]).toEqual([expect.stringMatching(/^\S+ exists, and was not changed/), keys]);
 });

@@ -460,7 +460,7 @@ const rows: readonly Row[] = [
     "a key without a copy elsewhere",
     facts({ keys: [{ file: "/b.key", of: "backup", copy: null }] }),
     "warning",
-    /nobody has confirmed that a copy of this key is away/,
+    /nobody has confirmed that a copy of each key in this file is away/,
   ],
   [
     "a host whose writes do not show here",

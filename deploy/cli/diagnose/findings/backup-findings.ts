@@ -16,6 +16,6 @@ export const backupFindings = ({ status, keys }: DoctorFacts): readonly FindingL
 
 function keyFinding({ file, of, copy }: KeyFacts): FindingLine {
   if (copy !== null) return ok(of, `${file}: another copy of this key is there: ${copy}`);
-  const text = `${file}: nobody has confirmed that a copy of this key is away from the machines, without which ${of === "vault" ? "the vault is" : "all backups are"} lost with them`;
+  const text = `${file}: nobody has confirmed that a copy of each key in this file is away from the machines, without which ${of === "vault" ? "the vault is" : "all backups are"} lost with them`;
   return warning(of, text, `store a copy elsewhere, then run: hotspare ${of} key ${file} --stored "where it is"`);
 }
