@@ -48,7 +48,14 @@ export async function startHostProcess({ config, id, log, app }: HostProcessOpti
   const networks = await openHostNetworks(config, id, log);
   const decided = new DecisionApplier({ file: config.file, env, clock, log });
   // Before the first thread starts, which would otherwise read these files itself.
-  const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock, log });
+  let onSecret: ((problem: string | null) => void) | null = null;
+  const unwatchSecret = watchSecret({
+    source: config.secret,
+    keys: secret,
+    clock,
+    log,
+    onLook: (problem) => onSecret?.(problem),
+  });
   const unwatchTls = watchNetworks(networks, reachedAt(config, id));
   const host = await startHost({
     onDecided: decided.onDecisions,
@@ -78,6 +85,7 @@ export async function startHostProcess({ config, id, log, app }: HostProcessOpti
   });
   decided.attach(keeper);
   keeper.start();
+  onSecret = (problem) => keeper.secretRead(problem);
   const stop = async (): Promise<void> => {
     await Promise.all([keeper.stop(), decided.stop(), unwatchSecret(), unwatchTls()]);
     await host.stop();

@@ -175,7 +175,8 @@ export async function runProxy(
   });
   decided.attach(reloader);
   reloader.start();
-  const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock: systemClock, log });
+  const onLook = (problem: string | null): void => reloader.secretRead(problem);
+  const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock: systemClock, log, onLook });
   const unwatchTls = watchNetworks(networks, own && { admin: own.admin, control: own.gossip });
   const status = (): string =>
     proxy

@@ -1,4 +1,5 @@
 /** What people should know of a node, in the same words in `hotspare status` and on the page. Pure. */
+import { isOfSecret } from "../../shared/live-config/config-status.ts";
 import type { HostStatus } from "./status-view.ts";
 
 type Remarked = Partial<Omit<HostStatus, "id" | "health" | "role" | "roles" | "version">>;
@@ -12,7 +13,9 @@ export const nodeRemarks = (node: Remarked): readonly string[] => {
     protocol,
     quarantined && `in quarantine: ${quarantined}`,
     pendingRestart.length === 0 ? null : `needs a restart for ${pendingRestart.join(", ")}`,
-    configProblem && `its configuration file is not valid: ${configProblem}`,
+    isOfSecret(configProblem)
+      ? configProblem
+      : configProblem && `its configuration file is not valid: ${configProblem}`,
     ...certificates.map((concern) => concern.reason),
     vault?.problem ?? null,
     ...hanging,

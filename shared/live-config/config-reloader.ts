@@ -7,7 +7,7 @@ import { reasonOf } from "../errors.ts";
 import type { Log } from "../log.ts";
 import { SettledFile, type Reading } from "../runtime/settled-file.ts";
 import type { Config } from "../config/settings/config.ts";
-import { initialStatus, type ConfigStatus } from "./config-status.ts";
+import { initialStatus, OF_SECRET, type ConfigStatus } from "./config-status.ts";
 import { changedPaths } from "../config/flat-config.ts";
 import { parseConfigText, readConfigAgain } from "../config/load-config.ts";
 import { runningConfig, type ConfigOwner } from "./running-config.ts";
@@ -36,6 +36,7 @@ export class ConfigReloader {
   #status: ConfigStatus;
   /** The last valid configuration from the file. */
   #file: Config;
+  #secretProblem: string | null = null;
   /** `null`: it does not follow the file yet. */
   #text: SettledFile<string> | null = null;
 
@@ -46,7 +47,16 @@ export class ConfigReloader {
   }
 
   get status(): ConfigStatus {
-    return this.#status;
+    const problem = this.#status.problem ?? this.#secretProblem;
+    return problem === this.#status.problem ? this.#status : { ...this.#status, problem };
+  }
+
+  /** Reports with the configuration why the node cannot use the present file of its secret; `null`: it can. */
+  secretRead(reason: string | null): void {
+    const problem = reason === null ? null : `${OF_SECRET}${reason}`;
+    if (problem === this.#secretProblem) return;
+    this.#secretProblem = problem;
+    this.#options.apply(this.status);
   }
 
   start(): void {
@@ -103,7 +113,7 @@ export class ConfigReloader {
     if (changed.length === 0 && isSamePending && next.problem === before.problem) return;
     this.#status = next;
     this.#logChanges(before, changed);
-    this.#options.apply(next);
+    this.#options.apply(this.status);
   }
 
   #logChanges(before: ConfigStatus, changed: readonly string[]): void {

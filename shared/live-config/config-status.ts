@@ -15,6 +15,12 @@ export interface ConfigWarnings {
   readonly pendingRestart: string[];
 }
 
+/** Begins a `problem` of the file with the secret. The node could not restart with that either. */
+export const OF_SECRET = "the changed file of its secret is not used: ";
+
+export const isOfSecret = (problem: string | null | undefined): problem is `${typeof OF_SECRET}${string}` =>
+  problem?.startsWith(OF_SECRET) === true;
+
 const MAX_PATHS = 16;
 const MAX_LENGTH = 500;
 

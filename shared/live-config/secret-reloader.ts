@@ -12,10 +12,12 @@ export interface SecretWatchOptions {
   readonly keys: KeyRing;
   readonly clock: Clock;
   readonly log: Log;
+  /** Called after each look at the file, with the reason why it cannot be used; `null`: it can. */
+  readonly onLook?: (problem: string | null) => void;
 }
 
 /** Returns a function that stops watching. An environment variable never changes, so there is nothing to watch then. */
-export function watchSecret({ source, keys, clock, log }: SecretWatchOptions): () => Promise<void> {
+export function watchSecret({ source, keys, clock, log, onLook }: SecretWatchOptions): () => Promise<void> {
   if (!("file" in source)) return () => Promise.resolve();
   const inUse = new TextInUse(source.file);
   const secret = new SettledFile<readonly Buffer[]>({
@@ -24,6 +26,7 @@ export function watchSecret({ source, keys, clock, log }: SecretWatchOptions): (
     read: () => readSecretAgain(source.file),
     textOf: (found) => found.map((key) => key.toString("hex")).join(),
     use: ({ content, text }, isNew) => {
+      onLook?.(content === null ? text : null);
       if (!isNew) return;
       if (content === null)
         return log.warn({ reason: text }, "the changed secret is not valid: this node keeps the previous keys");

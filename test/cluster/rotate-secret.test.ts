@@ -95,7 +95,15 @@ test("with copies it says whose machine needs the file, and goes on when it has 
   expect(await rotate("3s")).toMatch(
     /cannot continue yet: host-b does not know key [0-9a-f]{16}: copy host-a.key to its machine \(/,
   );
+  // Root may read a file of any owner, so this copy is unusable in another way.
+  for (const id of ["host-b", "proxy-1"]) writeFileSync(fileOf(id), "half a key");
+  const UNUSED = "the changed file of its secret is not used: ";
+  await until(async () => (await nodes.output("status")).split(UNUSED).length > 2, { everyMs: 200 });
+  expect(await rotate("1s")).toMatch(new RegExp(`host-b does not know key [0-9a-f]{16}: ${UNUSED}`));
+  expect(await nodes.output("doctor")).toContain("fix: correct that file, its owner or its mode");
+  copyTo("proxy-1");
   copyTo("host-b");
+  await until(async () => !(await nodes.output("status")).includes(UNUSED), { everyMs: 200 });
   expect(await nodes.output("doctor")).toMatch(/a rotation is not finished\s+fix: hotspare secret rotate\n/);
   expect(await rotate("5s")).toMatch(/host-b still signs with key [0-9a-f]{16}.*; proxy-1 still signs/);
   // The command also works from another machine with the newest file.

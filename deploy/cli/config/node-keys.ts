@@ -3,6 +3,7 @@
  * of a silent node are unknown, because its file may have been replaced since its last report.
  */
 import type { Config } from "../../../shared/config/settings/config.ts";
+import { isOfSecret } from "../../../shared/live-config/config-status.ts";
 import { clusterStatus, type StatusQuery, type ProxyAnswer } from "../cluster/cluster-status.ts";
 import type { HostStatus } from "../../../proxy/status/status-view.ts";
 import type { NodeKeys } from "./rotation-step.ts";
@@ -19,15 +20,21 @@ export async function nodeKeys(
   return [...hosts.map(hostKeys), ...proxies.map(proxyKeys)].filter(({ node }) => !without.includes(node));
 }
 
-function hostKeys({ id: node, health, keys, reason }: HostStatus): NodeKeys {
+function hostKeys({ id: node, health, keys, reason, configProblem }: HostStatus): NodeKeys {
   if (health !== "up" && health !== "suspect") return absent(node, health, reason);
-  return keys ? { node, keys } : { node, keys: null, reason: reason ?? SILENT, answers: true };
+  return keys ? reported(node, keys, configProblem) : { node, keys: null, reason: reason ?? SILENT, answers: true };
 }
 
-function proxyKeys({ id: node, health, keys, reason }: ProxyAnswer): NodeKeys {
-  if (keys !== null) return { node, keys };
+function proxyKeys({ id: node, health, keys, reason, configProblem }: ProxyAnswer): NodeKeys {
+  if (keys !== null) return reported(node, keys, configProblem);
   return health === "up" ? { node, keys: null, reason: SILENT, answers: true } : absent(node, health, reason);
 }
+
+const reported = (node: string, keys: readonly string[], problem: string | null = null): NodeKeys => ({
+  node,
+  keys,
+  ...(isOfSecret(problem) && { problem }),
+});
 
 const absent = (node: string, health: string, why: string | null): NodeKeys => ({
   node,

@@ -16,9 +16,9 @@ export interface FileKey {
   readonly mark: KeyMark | null;
 }
 
-/** `keys`: ids, the signing one first. `null`: unknown, because of `reason`. */
+/** `keys`: ids, the signing one first. `null`: unknown, because of `reason`. `problem`: why the node cannot use its file. */
 export type NodeKeys =
-  | { readonly node: string; readonly keys: readonly string[] }
+  | { readonly node: string; readonly keys: readonly string[]; readonly problem?: string }
   | { readonly node: string; readonly keys: null; readonly reason: string; readonly answers: boolean };
 
 export type RotationStep =
@@ -54,7 +54,7 @@ const waitOr = (reasons: readonly string[], step: RotationStep): RotationStep =>
 const lacking = ({ nodes, name }: Rotating, key: string): readonly string[] =>
   nodes.flatMap((node) => {
     if (node.keys === null) return [unknown(node)];
-    return node.keys.includes(key) ? [] : [`${node.node} does not know key ${key}: copy ${name} to its machine`];
+    return node.keys.includes(key) ? [] : [`${node.node} does not know key ${key}: ${cureOf(node, name)}`];
   });
 
 function nodesNotSigning({ file, nodes, name }: Rotating): readonly string[] {
@@ -62,15 +62,15 @@ function nodesNotSigning({ file, nodes, name }: Rotating): readonly string[] {
   return nodes.flatMap((node) => {
     if (node.keys === null) return [unknown(node)];
     const [signs] = node.keys;
-    return signs === first ? [] : [`${node.node} still signs with key ${signs}: copy ${name} to its machine`];
+    return signs === first ? [] : [`${node.node} still signs with key ${signs}: ${cureOf(node, name)}`];
   });
 }
 
 /** A key is in use while any node accepts it. A silent node reads the file when it starts. */
 function notFinished({ file, nodes, name }: Rotating): readonly string[] {
-  const reasons = nodes.flatMap(({ node, keys }) => {
-    const [left] = unknownKeys(file, keys ?? []);
-    return left === undefined ? [] : [`${node} still accepts key ${left}: copy ${name} to its machine`];
+  const reasons = nodes.flatMap((node) => {
+    const [left] = unknownKeys(file, node.keys ?? []);
+    return left === undefined ? [] : [`${node.node} still accepts key ${left}: ${cureOf(node, name)}`];
   });
   return reasons.length === 0 ? [] : [...reasons, "the rotation ends with the last copy"];
 }
@@ -89,6 +89,10 @@ const inTheWay = ({ file, nodes, name }: Rotating): readonly string[] =>
           `${node.node} accepts key ${strange}, which is not in ${name}: copy the newer of the two files to the other machine`,
         ];
   });
+
+/** The person may have copied the file already, but so that the node cannot read it. */
+const cureOf = (node: NodeKeys, name: string): string =>
+  (node.keys === null ? undefined : node.problem) ?? `copy ${name} to its machine`;
 
 const unknownKeys = (file: readonly FileKey[], keys: readonly string[]): readonly string[] =>
   keys.filter((key) => !file.some(({ id }) => id === key));

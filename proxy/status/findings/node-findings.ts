@@ -1,4 +1,5 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
+import { isOfSecret } from "../../../shared/live-config/config-status.ts";
 import { namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
@@ -61,12 +62,14 @@ export function differentConfigurations({ hosts, proxies }: JudgedView): readonl
 
 /** For alarms and threads that hang, the doctor reads the report of the host itself. */
 function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | ProxyNodeStatus): readonly FindingLine[] {
-  const invalid = `the configuration file of ${id} is not valid: ${configProblem}`;
+  const [invalid, correct] = isOfSecret(configProblem)
+    ? [`${id}: ${configProblem}`, "correct that file, its owner or its mode"]
+    : [`the configuration file of ${id} is not valid: ${configProblem}`, "correct it"];
   const distrusts = `${id} distrusts its clock: ${quarantined}`;
   const links = { follows: [[trouble.clock(id), trouble.clocks]] };
   return [
     ...(configProblem
-      ? [lastingError("configuration", invalid, "correct it: the node could not restart with it")]
+      ? [lastingError("configuration", invalid, `${correct}: the node could not restart with it`)]
       : []),
     ...(protocol ? [warning("versions", `${id} ${protocol}`, "upgrade the older one")] : []),
     ...(quarantined ? [warning("clocks", distrusts, setClockOf(`the machine of ${id}`), links)] : []),
