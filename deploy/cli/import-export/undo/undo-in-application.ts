@@ -8,7 +8,7 @@ import { writeText } from "../../../../host/app/workers/worker-call-text.ts";
 import { MAX_QUERIES } from "../../../../host/app/workers/worker-messages.ts";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
-import { HotspareError, reasonOf } from "../../../../shared/errors.ts";
+import { HotspareError, isHotspareError, reasonOf } from "../../../../shared/errors.ts";
 import type { PoolId } from "../../../../shared/ids.ts";
 import { withClient } from "../../cluster/with-client.ts";
 import { write } from "../../jobs/ask-jobs.ts";
@@ -73,6 +73,9 @@ export async function openApplication(
               ? "newer rows have taken their numbers meanwhile"
               : reasonOf(error);
             const reason = `${back} rows are back, the others are not: ${why}. The same command goes on from there`;
+            // A takeover is no mistake of the person, and a script may try again.
+            if (isHotspareError(error) && error.retry)
+              throw new HotspareError(error.code, error.details, { cause: error, message: reason });
             throw new HotspareError("HS_USAGE", { reason }, { cause: error });
           }
         }
