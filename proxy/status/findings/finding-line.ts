@@ -31,6 +31,8 @@ export const trouble = {
   unable: (host: string, pool: string): string => `${host} cannot take ${pool} over`,
   /** Other nodes reject the certificate of this machine. */
   certificate: (machine: string): string => `the certificate of ${machine}`,
+  /** Nodes run with another `tls.control` than their files have. */
+  tlsSwitch: "a change of tls.control waits for restarts",
   /** The host was deposed in several pools, and waits for its enrolment. */
   fenced: (host: string): string => `${host} is fenced`,
   /** The disk with the data folder of the host is full. */

@@ -124,7 +124,7 @@ function mendHere(kind: Distrust | null | undefined, [first]: readonly MemberSta
     case "certificate":
       return `check the clock, the CA and the certificate of ${here} first, then those of the members`;
     default:
-      return `check that tls.control in the configuration of ${here} is the same as on the other machines`;
+      return `if tls.control was added or removed, restart the member of the vault on each machine, such as hotspare-member@${first?.id}. Otherwise check that tls.control in the configuration of ${here} is the same as on the other machines`;
   }
 }
 

@@ -100,5 +100,7 @@ function refused({ id, reason }: RefusingNode, machine: string): FindingLine {
   const cure = CURES.find((one) => one.reason.test(reason));
   const look = `run hotspare doctor on the machine of ${id}: it names the file if that certificate is wrong. Otherwise compare tls.control.ca on both machines: each needs the CA of the other's certificate`;
   const text = `${id} and this machine reject one another: ${reason}`;
-  return lastingError(SUBJECT, text, cure?.mend(id) ?? look, { follows: [[trouble.certificate(machine)]] });
+  return lastingError(SUBJECT, text, cure?.mend(id) ?? look, {
+    follows: [[trouble.tlsSwitch, trouble.certificate(machine)]],
+  });
 }

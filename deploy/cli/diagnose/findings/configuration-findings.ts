@@ -20,12 +20,15 @@ const SUBJECT = "configuration";
 
 export function configurationFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { config } = facts;
+  const view = doctorView(facts);
+  // Such nodes cannot be asked for their configuration, so that no copy can be called the odd one.
+  const switching = switchOfTls(facts, view);
   return [
-    ...copies(facts),
+    ...(switching === null ? copies(facts) : [switching]),
     ...unwrittenLists(facts),
     ...undeletedNodes(facts),
     ...viewLines(facts, SUBJECT),
-    ...restarts(doctorView(facts)),
+    ...(switching === null ? restarts(view) : []),
     ...machines(config),
     ...candidates(config),
     ...proxies(config),
@@ -100,6 +103,18 @@ function told({ config: { notify, heartbeat, copyOf, file } }: DoctorFacts): rea
   if (notify.length > 0 || heartbeat !== null || copyOf !== null) return [];
   const text = "nobody would be told if something needed a person";
   return [warning(SUBJECT, text, `add notify to ${file}; see docs/notifications.md`)];
+}
+
+/** Commands use `tls.control` of the file at once, and nodes only from their next start on. */
+function switchOfTls({ config, status }: DoctorFacts, { proxies }: JudgedView): FindingLine | null {
+  const waiting = [...status.hosts, ...proxies].filter(({ pendingRestart = [] }) =>
+    pendingRestart.some((key) => key === "tls" || key.startsWith("tls.control")),
+  );
+  if (waiting.length === 0) return null;
+  const text = `tls.control was changed in the file, and these still run without that change: ${waiting.map(({ id }) => id).join(", ")}`;
+  const all = config.vault.members.length === 0 ? "hosts and proxies" : "hosts, proxies and members of the vault";
+  const mend = `give the file of each machine the same change, then restart all ${all}. Until the last one has restarted, they may reject one another`;
+  return lastingError(SUBJECT, text, mend, { states: [trouble.configuration, trouble.tlsSwitch] });
 }
 
 /** A change that waits for a restart needs no person at once, so only the doctor names it. */

@@ -265,9 +265,10 @@ export function vaultCure({ members, config }: DoctorFacts, ofShare: string): st
   if (members.length === 0) return ofShare;
   const strangers = strangersHere(members);
   const missing = members.filter((one) => one.state !== "votes" && !strangers.includes(one)).map(({ id }) => id);
-  return missing.length > 0
-    ? `bring the missing members of the vault back: ${missing.join(" and ")}`
-    : `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
+  if (missing.length > 0) return `bring the missing members of the vault back: ${missing.join(" and ")}`;
+  // Members that answer with a refusal have a network.
+  const ofStrangers = strangers.length > 0 ? membersRemark(members).mend : null;
+  return ofStrangers ?? `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
 }
 
 const BUCKET_CURE =
