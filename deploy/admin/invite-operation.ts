@@ -4,7 +4,7 @@ import { InvalidArgumentError } from "commander";
 import type { Config } from "../../shared/config/settings/config.ts";
 import { parseNodeId } from "../../shared/ids.ts";
 import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from "../../shared/net/address.ts";
-import { createInvitation } from "../cli/join/invite.ts";
+import { createInvitation, joinCommand } from "../cli/join/invite.ts";
 import { commandLine } from "../cli/terminal/command-line.ts";
 import type { Operation, Order } from "../cli/cluster/operation.ts";
 import { misused } from "../../shared/errors.ts";
@@ -52,13 +52,17 @@ export const invite: Operation<InviteOptions> = {
   },
   run: async (order) => {
     const { client, context } = order;
-    const { id, words } = newcomerIn(order);
+    const { id, kind, words } = newcomerIn(order);
     const { token, host } = await createInvitation(client, { lifeMs: INVITATION_MS, host: undefined }, context);
     const reached = formatAddress(host.control);
     return {
       text: `Run this on the new machine within an hour. Then start ${id} there, as the command says at its end.`,
       result: {},
-      command: commandLine("hotspare", "join", reached, "--token", token, "--id", id, ...words),
+      command: joinCommand(
+        commandLine(reached, "--token", token, "--id", id, ...words),
+        kind === "host" ? id : null,
+        client.config,
+      ),
     };
   },
 };

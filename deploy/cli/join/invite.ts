@@ -1,6 +1,6 @@
 /** `hotspare invite`: creates a token with which one machine can join, once and for a limited time. */
 import { InvalidArgumentError, type Command } from "commander";
-import { type HostConfig } from "../../../shared/config/settings/config.ts";
+import type { HostConfig, TlsFiles } from "../../../shared/config/settings/config.ts";
 import { formatDuration, parseDuration } from "../../../shared/config/settings/duration.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
 import { assert, HotspareError } from "../../../shared/errors.ts";
@@ -9,6 +9,7 @@ import { messageKey } from "../../../shared/signature/message-key.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { unreachableError } from "../cluster/cluster-client.ts";
 import { INSTALLED, type CommandContext, type CommandOptions } from "../terminal/command.ts";
+import { commandLine } from "../terminal/command-line.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { formatJoinToken } from "./join-token.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
@@ -39,14 +40,27 @@ async function run(client: ClusterClient, options: InviteOptions, context: Comma
   const address = formatAddress(host.control);
   if (options.json) return context.print(JSON.stringify({ token, host: host.id, address, lifeMs }));
   context.print(`On the new machine, within ${formatDuration(lifeMs)}:
-  ${joinCommand(`${address} --token ${token}`, client.config.file)}
+  ${joinCommand(`${address} --token ${token} --id <name> --listen <address> --control <address>`, "<name>", client.config)}
 The token works once, and gives access to the cluster's secret. Keep it to yourself.`);
 }
 
-/** Under the shipped units a host can write nowhere else. */
-export function joinCommand(invitation: string, file: string): string {
-  const command = `hotspare join ${invitation} --id <name> --listen <address> --control <address>`;
-  return file === INSTALLED ? `sudo -u hotspare ${command} --config ${file} --data /var/lib/hotspare/<name>` : command;
+/**
+ * Completes the command for the new machine. Its own certificate must lie where the configuration says, and under the shipped
+ * units a host can write nowhere else. @param name of the new host; `null`: the new node is a proxy
+ */
+export function joinCommand(words: string, name: string | null, { file, tls }: Joined): string {
+  const { cert = null, key = null, ca = null } = tls.control ?? {};
+  const files = Object.entries({ cert, key, ca }).flatMap(([kind, path]) =>
+    path === null ? [] : [`--tls-${kind}`, path],
+  );
+  const command = `hotspare join ${words} ${commandLine(...files)}`.trimEnd();
+  if (file !== INSTALLED) return command;
+  return `sudo -u hotspare ${command} --config ${file}${name === null ? "" : ` --data /var/lib/hotspare/${name}`}`;
+}
+
+interface Joined {
+  readonly file: string;
+  readonly tls: { readonly control: Pick<TlsFiles, "cert" | "key" | "ca"> | null };
 }
 
 export interface Invitation {

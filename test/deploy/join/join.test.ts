@@ -24,8 +24,17 @@ const ENTRY = (machine: string): string =>
   `  - { id: host-d, listen: "127.0.0.1:7130", control: "127.0.0.1:7131", data: ${machine}/data/host-d }\n`;
 
 it("the invitation of an installed cluster names the user, the file and a folder to which the unit may write", () => {
-  expect(joinCommand("a:1 --token t", "/etc/hotspare/hotspare.yaml")).toMatch(
-    /^sudo -u hotspare hotspare join a:1 .* --config \/etc\/hotspare\/hotspare.yaml --data \/var\/lib\/hotspare\/<name>$/,
+  expect(
+    joinCommand("a:1 --token t", "<name>", { file: "/etc/hotspare/hotspare.yaml", tls: { control: null } }),
+  ).toMatch(
+    /^sudo -u hotspare hotspare join a:1 --token t --config \/etc\/hotspare\/hotspare.yaml --data \/var\/lib\/hotspare\/<name>$/,
+  );
+});
+
+it("the invitation of a cluster with TLS names the files of the new machine's certificate", () => {
+  const control = { cert: "/my tls/node.crt", key: "/tls/node.key", ca: "/tls/ca.crt" };
+  expect(joinCommand("a:1", null, { file: "/srv/hotspare.yaml", tls: { control } })).toBe(
+    "hotspare join a:1 --tls-cert '/my tls/node.crt' --tls-key /tls/node.key --tls-ca /tls/ca.crt",
   );
 });
 
