@@ -32,6 +32,7 @@ const WALL_CLOCK: Readonly<Record<string, string>> = {
   "proxy/notify/notifier.ts": "tells the ids of two alarms apart; a wrong one only repeats a message",
   "host/control/control-listener.ts": "a time stamp for comparing clocks",
   "deploy/admin/download-copy.ts": "reads the time that a person has typed",
+  "shared/clocks/clock-step.ts": "shown to people",
   "shared/vault/write-probe.ts": "shown to people",
   "host/node/status-file-writer.ts": "shown to people",
   "host/housekeeping/receipt-writer.ts": "shown to people",

@@ -5,6 +5,7 @@
  * Pools share only the vault. The application uses this object, and proxies use its report.
  */
 import { sleep, type Clock } from "../../shared/clock.ts";
+import { watchClockStep } from "../../shared/clocks/clock-step.ts";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { randomId, type NodeId, type OriginId, type PoolId, type RecordId } from "../../shared/ids.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
@@ -135,6 +136,7 @@ export class Replica implements PoolAccess {
   #isStopped = false;
   /** Log time at which this host last began to serve. */
   #servesSinceMs = 0;
+  #clockStep: ReturnType<typeof watchClockStep> | null = null;
   #writesBlockedBy: HotspareError | null = null;
   #primaryTask = NO_PRIMARY_TASK;
   /** Hosts that need this host's next checkpoint to continue. */
@@ -356,11 +358,12 @@ export class Replica implements PoolAccess {
     return { ...report, unfit: STOPS, serving: report.serving && !this.#isStopped };
   }
 
-  #servingReport(): Pick<PoolReport, "stranded" | "jobs" | "writesRefused" | "largeCommits"> {
+  #servingReport(): Pick<PoolReport, "stranded" | "jobs" | "writesRefused" | "largeCommits" | "clockStepMs"> {
     const { refusal } = this;
     return {
       ...(refusal !== null && { writesRefused: refusalText(refusal) }),
       ...(this.#stranded.length > 0 && { stranded: [...this.#stranded] }),
+      ...this.#clockStep?.(),
       ...(this.#jobs !== null && { jobs: this.#jobs }),
       ...(this.#largeCommits.length > 0 && { largeCommits: [...this.#largeCommits] }),
     };
@@ -555,6 +558,7 @@ export class Replica implements PoolAccess {
     if (was === isServing(after)) return;
     if (!was) {
       this.#servesSinceMs = this.#committer.head?.logTimeMs ?? 0;
+      this.#clockStep = watchClockStep(this.#options.clock);
       this.#committer.open();
     }
     this.#listeners.emit(was ? "standby" : "primary");

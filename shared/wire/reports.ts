@@ -77,6 +77,8 @@ export const PoolReport = Type.Object({
   shortage: Type.Optional(Text),
   /** Why this primary refuses every write, with an error code; absent: it does not, or an older host does not say. */
   writesRefused: Type.Optional(Text),
+  /** From a primary whose clock was set since it began to serve: so much later is it now than the dates of its commits. */
+  clockStepMs: Type.Optional(Type.Number()),
   /** From a primary whose application has jobs. */
   jobs: Type.Optional(JobReport),
   /** From a primary: the newest commits that changed much more than usual. Absent: none of late, or an older host. */

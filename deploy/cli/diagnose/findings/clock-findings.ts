@@ -1,6 +1,7 @@
 /** Checks whether clocks agree. No safety rule reads a clock, but signatures and people need them. Pure. */
 import { TIME_WINDOW_MS } from "../../../../shared/wire/transport/message-server.ts";
-import { respondingHosts, type DoctorFacts } from "./facts.ts";
+import { spanText } from "../../../../shared/runtime/output/time-text.ts";
+import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
   passingError,
   orOk,
@@ -16,7 +17,24 @@ import { viewLines } from "./view-lines.ts";
 const SUBJECT = "clocks";
 
 export const clockFindings = (facts: DoctorFacts): readonly FindingLine[] =>
-  orOk([...apart(facts), ...viewLines(facts, SUBJECT)], SUBJECT, "the nodes' clocks agree with that of this machine");
+  orOk(
+    [...apart(facts), ...viewLines(facts, SUBJECT), ...misdated(facts)],
+    SUBJECT,
+    "the nodes' clocks agree with that of this machine",
+  );
+
+/** A machine without a battery for its clock often begins to serve before it has asked a time server. */
+function misdated(facts: DoctorFacts): readonly FindingLine[] {
+  const pools = reportedPools(facts).filter(({ serving, clockStepMs }) => serving && clockStepMs !== undefined);
+  return [...Map.groupBy(pools, ({ host }) => host)].map(([host, own]) => {
+    const { pool, clockStepMs = 0 } = own[0] ?? {};
+    const off = `${spanText(Math.abs(clockStepMs))} ${clockStepMs > 0 ? "earlier" : "later"}`;
+    const text = `the clock of ${host} was set while it served ${own.map((one) => one.pool).join(", ")}. It dates commits ${off} than that clock, so events and --at miss them`;
+    const move =
+      own.length === 1 && facts.config.hosts.length > 1 ? `run hotspare switchover --pool ${pool}` : `restart ${host}`;
+    return warning(SUBJECT, text, `if that clock is right now, ${move}`, { follows: [[trouble.clock(host)]] });
+  });
+}
 
 /** Compares with this machine's clock, which is the wrong one if it differs from most others. */
 function apart(facts: DoctorFacts): readonly FindingLine[] {
