@@ -2,9 +2,11 @@
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../../shared/system-clock.ts";
+import { WallClocks } from "../chaos/wall-clocks.ts";
 import { hotspare } from "../deploy/console.ts";
+import { describeWith } from "../faults/requirement.ts";
 import { until } from "../until.ts";
-import { Nodes } from "./nodes.ts";
+import { Nodes, ON_LOOPBACK } from "./nodes.ts";
 
 const APP = join(import.meta.dirname, "shop-app.ts");
 /** More than one message between nodes can hold. */
@@ -143,4 +145,48 @@ test("a trigger that adds up the parts of a bill is named first, and doubles no 
   await expect(undo("--triggers", "skip")).rejects.toThrow(/always runs its triggers/);
   expect(await undo("--table", "bill", "--table", "part", "--triggers", "run")).toContain("3 rows are back");
   expect(JSON.parse(await nodes.command("sql", "--json", "select total from bill"))).toEqual({ rows: [{ total: 7 }] });
+});
+
+describeWith(["faketime"], "after a primary has begun to serve with a clock that was years ahead", () => {
+  test("the doctor asks for a switchover, and undo writes only what a commit names", async () => {
+    const clocks = new WallClocks();
+    onTestFinished(() => clocks.remove());
+    const placement = { ...ON_LOOPBACK, environment: (id: string) => clocks.environment(id) };
+    const nodes = await Nodes.make({ hosts: 2, proxies: 1, app: APP, placement });
+    onTestFinished(() => nodes.end());
+    nodes.startAll();
+    const first = await nodes.served();
+    await post(nodes, "/orders", { customer: "ann", lines: 1 });
+    const dateAt = async (url: string) => Date.parse((await fetch(url).catch(() => null))?.headers.get("date") ?? "");
+    const setClocks = async (byS: number): Promise<void> => {
+      for (const id of nodes.ids) clocks.move(id, byS);
+      for (const { control } of nodes.hosts.values())
+        await until(
+          async () =>
+            Math.abs((await dateAt(`http://127.0.0.1:${control}/live`)) - Date.now() - byS * 1000) < 3_600_000,
+        );
+    };
+    await setClocks(3 * 365 * 86_400);
+    await nodes.signal(first, "SIGKILL");
+    nodes.start(first);
+    await until(async () => ![null, first].includes(await nodes.primary()));
+    await post(nodes, "/orders", { customer: "bob", lines: 1 });
+    await setClocks(0);
+
+    const CURE = "if that clock is right now, run hotspare switchover --pool main";
+    await until(async () => (await nodes.output("doctor", "--json")).includes(CURE), { everyMs: 500 });
+    await until(() => nodes.command("switchover", "--pool", "main").then(Boolean, () => false), { everyMs: 500 });
+    expect(await nodes.output("doctor", "--json")).not.toContain(CURE);
+
+    await post(nodes, "/orders", { customer: "eve", lines: 1 });
+    const before = await moment();
+    await post(nodes, "/mistakes", { sql: "delete from line; delete from orders where customer = 'eve'" });
+    const run = (...args: string[]) =>
+      hotspare([...args, "--config", nodes.config], { clock: systemClock, env: process.env });
+    expect((await run("sql", "--at", before, "select 1")).err).toContain("a clock was wrong");
+    const { code, err } = await run("undo", "--at", before, "--yes");
+    expect([code, await state(nodes)]).toMatchObject([64, { lines: { n: 0 } }]);
+    const [, wanted = ""] = /The state that you want may be --lsn (\d+)/.exec(err) ?? [];
+    expect(JSON.parse(await nodes.command("undo", "--lsn", wanted, "--json"))).toMatchObject({ back: 4 });
+  });
 });

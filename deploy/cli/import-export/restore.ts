@@ -3,15 +3,14 @@
  * was. Only reads the vault, and works without running nodes.
  */
 import { resolve } from "node:path";
-import { InvalidArgumentError, type Command } from "commander";
+import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { lsn, type Lsn } from "../../../shared/position.ts";
 import { configuredCommand, withPool, type CommandContext, type CommandOptions } from "../terminal/command.ts";
+import { clockDoubts, lsnOption } from "./chosen-commit.ts";
 import { restoreState, type Restored, type StateChoice } from "./restore-state.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
-import type { PastCommit } from "../vault-reader/find-past-commit.ts";
 import { nearbyCommits } from "../vault-reader/nearby-commits.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
 
@@ -30,7 +29,7 @@ export function restoreCommand(command: Command, context: CommandContext): void 
     )
     .requiredOption("--to <file>", "the file to write; for an existing server, a new folder")
     .option("--checkpoint <slot>", "the state of exactly this checkpoint")
-    .option("--lsn <number>", "the state after exactly this commit; not before the oldest checkpoint", readLsn)
+    .addOption(lsnOption())
     .option("--at <time>", 'the state at this time, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
     .option("--force", "replace the file if it exists")
@@ -77,23 +76,11 @@ function tell(
   }
   for (const { error } of skipped) warn(`${error.message} (${error.code}). Using an older checkpoint`);
   if (chosen !== null) print(`the last commit until then is LSN ${chosen.lsn}, of ${formatTime(chosen.wallMs)}`);
-  for (const wrong of chosen?.wrongClocks ?? [])
-    warn(`a clock was wrong, so this may be another state than you want: ${wrong}${otherText(chosen?.later ?? null)}`);
+  for (const doubt of clockDoubts(chosen)) warn(doubt);
   const from = checkpoint === null ? "the beginning of the journal" : `the checkpoint at slot ${checkpoint.slot}`;
   const what = "files" in written ? `${written.files} files` : `${written.tables} tables`;
   print(`pool ${pool}, slot ${head.slot}, LSN ${head.lsn}: ${formatBytes(written.bytes)}, ${what} in ${file}`);
   print(`from ${from} and ${records} records after it`);
   if ("tables" in written && written.foreignKeyViolations > 0)
     warn(`${written.foreignKeyViolations} rows refer to missing rows`);
-}
-
-const otherText = (later: PastCommit["later"]): string =>
-  later === null
-    ? ". Try --lsn with other numbers"
-    : `. The state that you want may be --lsn ${later.lsn}, of ${formatTime(later.wallMs)}`;
-
-function readLsn(text: string): Lsn {
-  const number = /^\d{1,15}$/.test(text) ? Number(text) : 0;
-  if (number >= 1) return lsn(number);
-  throw new InvalidArgumentError("Expected a number from 1 on");
 }

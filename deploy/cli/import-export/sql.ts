@@ -22,6 +22,7 @@ import { loadConfig } from "../../../shared/config/load-config.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
+import { clockDoubts, lsnOption } from "./chosen-commit.ts";
 import { databaseIn } from "./database-in.ts";
 import { restoreState, type StateChoice } from "./restore-state.ts";
 
@@ -37,6 +38,7 @@ export function sqlCommand(command: Command, context: CommandContext): void {
       "Runs a query on the present or a past state of a pool. Changes nothing, and works without running nodes.",
     )
     .option("--at <time>", 'the state at this time, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
+    .addOption(lsnOption())
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
     .option("--database <file>", "for an existing server with several databases: which one, below its data folder")
     .option("--host <host>", "use this host's mount point of the vault");
@@ -52,7 +54,8 @@ async function run(select: string, options: SqlOptions, context: CommandContext)
   try {
     const file = join(folder, "state");
     const target = { file, force: false, vaultPlace: vaultPlace(config, options.host) };
-    await restoreState(config, { ...options, target }, context);
+    const { chosen } = await restoreState(config, { ...options, target }, context);
+    for (const doubt of clockDoubts(chosen)) context.warn(doubt);
     const rows = query(databaseIn(file, options.database), select);
     if (options.json) return context.print(JSON.stringify({ rows }, jsonValue));
     const columns = Object.keys(rows[0] ?? {});

@@ -35,6 +35,7 @@ export interface PastOptions {
 /** A term, with what its log time means. */
 interface DatedTerm extends PastTerm {
   readonly dateOf: (logTimeMs: number) => number;
+  readonly hasCommits: boolean;
 }
 
 /** @throws {HotspareError} HS_USAGE if that time cannot be restored; HS_RECORD_…, HS_VAULT_IO */
@@ -61,12 +62,13 @@ class PastCommits {
     const files = await listPoolFiles(vault, pool);
     const oldest = await this.#oldestCheckpoint(files);
     const terms = await this.#terms(files, oldest);
-    const after = termAfter(terms, atMs);
+    const dated = withoutIdleWrong(terms, nowMs);
+    const after = termAfter(dated, atMs);
     const last = after === null ? (terms.at(-1)?.to ?? 0) : await this.#lastUntil(after, oldest);
     const found = await this.#commitAt(last, terms, oldest);
     if (found === null) throw await this.#tooEarly(terms, oldest);
-    const wrong = wrongClocks(terms, nowMs);
-    const later = wrong.length === 0 ? null : await this.#newestUntil(terms, oldest);
+    const wrong = wrongClocks(dated, nowMs);
+    const later = wrong.length === 0 ? null : await this.#newestUntil(dated, oldest);
     return { ...found, wrongClocks: wrong, later: later !== null && later.lsn > found.lsn ? later : null };
   }
 
@@ -128,10 +130,13 @@ class PastCommits {
     // Rounded up, so that a commit is found at the time that is shown for it.
     const dateOf = (ms: number): number => Math.ceil(beganMs + ms - logTimeMs);
     const first = Math.max(from, fence.slot);
-    const dateAt = async (at: number): Promise<number> =>
-      dateOf(at === oldest?.slot ? oldest.logTimeMs : (await this.#read(at)).logTimeMs);
+    // The oldest checkpoint stands for all commits before it.
+    const headerAt = async (at: number): Promise<Pick<RecordHeader, "logTimeMs" | "commits"> & { firstLsn: number }> =>
+      at === oldest?.slot ? { logTimeMs: oldest.logTimeMs, firstLsn: 1, commits: oldest.lsn } : await this.#read(at);
+    const [begin, last] = [await headerAt(first), await headerAt(end)];
     const { epoch, owner } = fence;
-    return { epoch, owner, from: first, to: end, fromMs: await dateAt(first), toMs: await dateAt(end), dateOf };
+    const span = { from: first, to: end, fromMs: dateOf(begin.logTimeMs), toMs: dateOf(last.logTimeMs) };
+    return { epoch, owner, ...span, dateOf, hasCommits: last.firstLsn + last.commits > begin.firstLsn };
   }
 
   /** Returns the last record until the wanted time. The term is the first with a later one. */
@@ -194,6 +199,17 @@ class PastCommits {
     const reason = "reason" in found ? found.reason : `its format ${found.version} is newer than this program reads`;
     throw new HotspareError("HS_RECORD_INVALID", { name: recordName(pool, slot(at)), reason });
   }
+}
+
+/** A host with a wrong clock often hands the pool on before it has committed anything. Such a term dates nothing. */
+function withoutIdleWrong(terms: readonly DatedTerm[], nowMs: number): readonly DatedTerm[] {
+  const kept: DatedTerm[] = [];
+  for (const term of terms) {
+    const before = kept.slice(-1);
+    const isWrong = wrongClocks([...before, term], nowMs).length > wrongClocks(before, nowMs).length;
+    if (term.hasCommits || !isWrong) kept.push(term);
+  }
+  return kept;
 }
 
 /** Returns when log time was what the receipt says. Without that, it goes on from the fence when the host has applied everything. */

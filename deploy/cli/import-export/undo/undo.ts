@@ -34,6 +34,8 @@ import {
   type LostRows,
   type Present,
 } from "./lost-rows.ts";
+import type { PastCommit } from "../../vault-reader/find-past-commit.ts";
+import { clockDoubts, lsnOption } from "../chosen-commit.ts";
 import { printNearby } from "../restore.ts";
 import { restoreState, type StateChoice } from "../restore-state.ts";
 import { PastNumbers } from "./past-numbers.ts";
@@ -45,7 +47,6 @@ import { openApplication } from "./undo-in-application.ts";
 import { openServer, requirePrimaryHere } from "./undo-in-server.ts";
 
 interface UndoOptions extends CommandOptions, StateChoice, UndoChoices {
-  readonly at: string;
   readonly database?: string;
 }
 
@@ -78,7 +79,8 @@ export function undoCommand(command: Command, context: CommandContext): void {
     .description(
       "Puts back what was deleted from a pool since a time, while it serves. Later rows stay. For an existing server, run it on the machine of the primary.",
     )
-    .requiredOption("--at <time>", 'when it was right, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
+    .option("--at <time>", 'when it was right, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
+    .addOption(lsnOption())
     .option("--table <names>", "only these tables, separated by commas", more)
     .option("--changed [columns]", "also give changed rows their former values: in these columns, or in all")
     .option(
@@ -108,6 +110,8 @@ export function undoCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(written: Config, options: UndoOptions, context: CommandContext): Promise<void> {
+  if (options.at === undefined && options.lsn === undefined)
+    throw new HotspareError("HS_USAGE", { reason: 'say when the data was right, such as --at "10 minutes ago"' });
   const config = await currentConfigIfKnown(written, context);
   const pool = choosePool(config, options.pool);
   const data = config.pools.find(({ id }) => id === pool)?.data ?? null;
@@ -117,6 +121,7 @@ async function run(written: Config, options: UndoOptions, context: CommandContex
     const past = join(folder, "past");
     const target = { file: past, force: false, vaultPlace: vaultPlace(config, options.host) };
     const restored = await restoreState(config, { ...options, target }, context);
+    requireSureTime(restored.chosen, options, context);
     if (!options.json) await printNearby(restored, config, options, context);
     if (options.from !== undefined && restored.chosen !== null)
       context.warn(
@@ -147,6 +152,15 @@ async function run(written: Config, options: UndoOptions, context: CommandContex
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** A state that is too old would overwrite later writes, and bring rows back that were rightly deleted. */
+function requireSureTime(chosen: PastCommit | null, { dryRun }: UndoOptions, { warn }: CommandContext): void {
+  const doubts = clockDoubts(chosen);
+  for (const doubt of doubts) warn(doubt);
+  if (chosen === null || doubts.length === 0 || dryRun === true) return;
+  const reason = `nothing was put back, because a clock was wrong. Name the commit with --lsn in place of --at. That time leads to --lsn ${chosen.lsn}, of ${formatTime(chosen.wallMs)}. hotspare events shows the LSN of a large commit: take the one before it, and try it with --dry-run`;
+  throw new HotspareError("HS_USAGE", { reason });
 }
 
 export async function undo(present: Present, options: UndoChoices, context: CommandContext): Promise<void> {
