@@ -183,7 +183,9 @@ function refusalOf({ code, first }: Action): string {
     case constants.SQLITE_SAVEPOINT:
       return "each write and each schema entry is one transaction, begun and ended by Hotspare. Leave the statement out, and throw to undo a write";
     case constants.SQLITE_PRAGMA:
-      return `PRAGMA ${first} is not replicated`;
+      return first?.toLowerCase() === "foreign_keys"
+        ? "PRAGMA foreign_keys is not replicated. Leave it out: foreign keys are off in schema entries, and on in writes"
+        : `PRAGMA ${first} is not replicated`;
     case constants.SQLITE_ATTACH:
     case constants.SQLITE_DETACH:
       return "other databases are not part of the pool, and VACUUM is not allowed";

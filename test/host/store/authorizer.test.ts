@@ -70,6 +70,10 @@ describe("a write is denied", () => {
     expect(dump(replicas.standby.file)).toEqual(before);
   });
 
+  it("the first line of SQLite's recipe for rebuilding a table, with the way out", () => {
+    expect(errorOf(replicas.write((db) => db.exec("PRAGMA FOREIGN_KEYS=OFF"))).message).toContain("Leave it out");
+  });
+
   it.each(["vacuum", "vacuum into 'copy'", "delete from sqlite_schema"])("%s, by SQLite itself", (sql) => {
     errorOf(replicas.write((db) => db.exec(sql)));
     errorOf(replicas.write((db) => db.prepare(sql).run()));
