@@ -35,6 +35,11 @@ const OTHERS_AFTER_MS = 1500;
 /** A host that stops hands its pools over within this time, or not at all. */
 const HANDOVER_MS = 15_000;
 
+/** A standby that operators have taken offline never becomes ready. */
+const SLOW_MS = 10_000;
+
+const WAITS =
+  "the code before goes on until a standby is ready with the new one. hotspare status shows why none is yet";
 const KEPT =
   "no standby could serve with this code and configuration, so the serving host goes on with the code before it";
 
@@ -96,8 +101,10 @@ export class AppRenewal {
     const others = left.filter((host) => !serving.includes(host));
     const renewed = others.filter((host, at) => this.#start(host, "SIGKILL", at === 0 ? 0 : OTHERS_AFTER_MS));
     if (renewed.length > 0 && serving.length > 0) {
+      const cancel = this.#options.clock.after(SLOW_MS, () => this.#options.note(WAITS));
       await this.#untilOneIsReady(renewed);
-      if (!(await this.#canOneServe(renewed))) return;
+      const canServe = await this.#canOneServe(renewed).finally(cancel);
+      if (!canServe) return;
     }
     await this.#renewServing(serving);
   }

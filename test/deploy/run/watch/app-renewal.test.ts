@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { AppRenewal, type WatchedHost } from "../../../../deploy/cli/run/watch/app-renewal.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
+import { quickClock } from "../../../quick-clock.ts";
 import { until } from "../../../until.ts";
 
 test("a host whose server does not answer gets the repaired code first, although no standby could serve", async () => {
@@ -141,4 +142,22 @@ test("the last words of a killed standby do not count for its next process", asy
   expect(renewed).toEqual(["standby SIGKILL"]);
   renewal.ready(standby);
   await until(() => renewed.length === 2);
+});
+
+test("the user learns why nothing happens while the only standby is offline", async () => {
+  const notes: string[] = [];
+  const primary: WatchedHost = { pid: 1, renew: () => true };
+  const standby: WatchedHost = { pid: 1, renew: () => true };
+  const renewal = new AppRenewal({
+    clock: quickClock,
+    hosts: [primary, standby],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => "later",
+    note: (text) => notes.push(text),
+  });
+  renewal.changed("app.ts");
+  await until(() => notes.length === 2);
+  Object.assign(standby, { pid: null });
+  expect(notes[1]).toContain("goes on until a standby is ready");
 });
