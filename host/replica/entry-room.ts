@@ -9,6 +9,8 @@ import { MIN_FREE, type Vault } from "../../shared/vault/vault.ts";
 
 export interface EntryRoomOptions {
   readonly vault: Pick<Vault, "space">;
+  /** Whether the vault lies on the disks of the hosts. Default: it does not. */
+  readonly onMembers?: boolean;
   readonly clock: Clock;
   /** Called when `lack` has changed by itself. */
   readonly onChange: () => void;
@@ -17,6 +19,8 @@ export interface EntryRoomOptions {
 const MIB = 1024 * 1024;
 /** Smaller entries may use the reserve, so that a new version can serve reads while the vault is full. */
 const LARGE_BYTES = 8 * MIB;
+/** A host keeps the rows in its write-ahead log and then in its database, on the disk on which its member keeps them, too. */
+const COPIES_ON_MEMBERS = 3;
 const LOOK_MS = 2000;
 
 export class EntryRoom {
@@ -37,13 +41,14 @@ export class EntryRoom {
   async watch(ids: string, bytes: number): Promise<void> {
     this.#task?.stop();
     if (bytes < LARGE_BYTES) return this.stop();
-    const { vault, clock, onChange } = this.#options;
+    const { vault, clock, onChange, onMembers = false } = this.#options;
+    const neededBytes = bytes * (onMembers ? COPIES_ON_MEMBERS : 1) + MIN_FREE.freeBytes;
     const look = async (): Promise<boolean> => {
       // An unknown amount of space is no reason to wait.
       const { freeBytes = Number.POSITIVE_INFINITY } = (await vault.space().catch(() => null)) ?? {};
       if (this.#task !== task) return false;
       const fitted = this.#lack === null;
-      this.#lack = freeBytes >= bytes + MIN_FREE.freeBytes ? null : lackOf(ids, bytes);
+      this.#lack = freeBytes >= neededBytes ? null : lackOf(ids, bytes, neededBytes);
       return fitted !== (this.#lack === null);
     };
     const work = async (): Promise<void> => ((await look()) ? onChange() : undefined);
@@ -65,8 +70,8 @@ export class EntryRoom {
   }
 }
 
-function lackOf(id: string, bytes: number): HotspareError {
-  const [rows, needed] = [bytes, bytes + MIN_FREE.freeBytes].map((size) => Math.ceil(size / MIB));
+function lackOf(id: string, bytes: number, neededBytes: number): HotspareError {
+  const [rows, needed] = [bytes, neededBytes].map((size) => Math.ceil(size / MIB));
   const reason = `it writes ${rows} MiB, so the vault needs ${needed} MiB of free space, and has less`;
   return new HotspareError("HS_SCHEMA_REFUSED", { id, reason });
 }

@@ -39,6 +39,7 @@ import type { Store } from "../store/store.ts";
 interface ReplicaEffectsOptions {
   readonly id: PoolId;
   readonly vault: Vault;
+  readonly onMembers?: boolean;
   readonly localState: LocalState;
   readonly schema: readonly SchemaEntry[];
   readonly clock: Clock;
@@ -88,7 +89,7 @@ export class ReplicaEffects {
     const { id, schema, clock, startSchemaProcess: start = null } = options;
     const store = (): Store => options.localState.store;
     this.copy = new CopyWatch(() => store().file, clock);
-    const room = new EntryRoom({ vault: options.vault, clock, onChange: () => this.#judgeSchema() });
+    const room = new EntryRoom({ ...options, onChange: () => this.#judgeSchema() });
     this.#fitness = new SchemaFitness({ id, schema, start, room, clock, onTried: () => this.#judgeSchema() });
     this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock });
   }

@@ -72,6 +72,7 @@ export interface ReplicaOptions {
   readonly reads: "check" | "barrier";
   /** Default: the vault is a folder. */
   readonly inBucket?: boolean;
+  readonly onMembers?: boolean;
   /** See `JournalReader`. Default: nobody is asked. */
   readonly askForNews?: AskForNews;
   readonly clock: Clock;

@@ -8,6 +8,7 @@ import type { Log } from "../../shared/log.ts";
 import type { Random } from "../../shared/random.ts";
 import { exportReason, otherHosts, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { isBucket } from "../../shared/vault/bucket-url.ts";
+import { isOnMembers } from "../../shared/vault/members-place.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { LoadedApp } from "../app/app.ts";
@@ -175,6 +176,7 @@ function buildReplica(
     schema: app.schema,
     reads: config.reads === "auto" ? autoReads : config.reads,
     inBucket: isBucket(vaultPlace),
+    onMembers: isOnMembers(vaultPlace),
     ...(isBucket(vaultPlace) && { askForNews: newsOf(dependencies, config.id) }),
     clock,
     random,

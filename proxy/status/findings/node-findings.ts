@@ -78,11 +78,20 @@ function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | Pr
 
 const UNTRIED_CURE =
   "make the room that it names on that machine; the host tries again by itself. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";
+/** Where its trial has no room, the entry itself probably has none. */
+const NO_ROOM_CURE =
+  "make the room that it names on that machine; the host tries again by itself. Until then keep a host with the old application";
 
 function roomLines(id: string, alarms: readonly string[]): readonly FindingLine[] {
   const untried = alarms
     .filter((alarm) => alarm.includes(": it could not try schema entry "))
-    .map((alarm) => warning("pools", `${id} gets no planned takeover of ${alarm}`, UNTRIED_CURE));
+    .map((alarm) =>
+      warning(
+        "pools",
+        `${id} gets no planned takeover of ${alarm}`,
+        alarm.includes("MiB are free") ? NO_ROOM_CURE : UNTRIED_CURE,
+      ),
+    );
   const [shortage, folder] = LITTLE_ROOM.exec(alarms.join("\n")) ?? [];
   if (shortage === undefined) return untried;
   const mend = `make room on the disk of ${folder} on the machine of ${id}; the host then goes on by itself`;

@@ -102,3 +102,13 @@ test("a schema entry of several records keeps its name and its start", async () 
   await committed;
   expect([work.next()?.operations, work.current]).toEqual([[], before]);
 });
+
+test("a vault on the disks of the hosts also needs room for what these keep of an entry", async () => {
+  const MIB = 1024 * 1024;
+  const vault = { space: async () => ({ freeBytes: 260 * MIB, freeInodes: 1e6 }) };
+  const roomOf = (onMembers: boolean) => new EntryRoom({ vault, onMembers, clock, onChange: () => undefined });
+  await roomOf(false).require("big", 80 * MIB);
+  const shared = roomOf(true);
+  await expect(shared.require("big", 80 * MIB)).rejects.toThrow("so the vault needs 304 MiB");
+  shared.stop();
+});

@@ -240,6 +240,15 @@ describe("the status page begins with", () => {
     expect(first(world)?.lines).toMatchObject([{ mend: expect.stringMatching(/^make the room that it names/) }]);
   });
 
+  test("the same, without the advice to stop the primary, if the disk is too small for the trial", () => {
+    const world = followed().after(100);
+    const untried = "it could not try schema entry b: a copy of the state needs 891 MiB, and 263 MiB are free";
+    world.heard(B, report(B, { fence: fence(A, 1), untried }));
+    expect(first(world)?.lines).toMatchObject([
+      { mend: expect.stringMatching(/keep a host with the old application$/) },
+    ]);
+  });
+
   test("another proxy whose machine could not take an address over", () => {
     const status = statusOf(followed());
     const address = { ip: "10.0.0.100/24", on: "eth0", pool: null, holder: RULES.self, problem: null, rival: null };
