@@ -54,7 +54,12 @@ export function requireApp({ file, pools }: Config, app: string | undefined): vo
   const wanted = app !== undefined && isAppPath(app) ? resolve(app) : app;
   if (wanted === undefined || pools.some((pool) => pool.app === wanted)) return;
   const found = [...new Set(pools.map((pool) => pool.app))].join(", ");
-  const reason = `${file} runs ${found}, not ${wanted}: correct \`app\` there if it is wrong. Otherwise make a cluster in another folder, or give the application a pool of its own in this file`;
+  // A pool that has begun with `spaces` refuses every other application.
+  const correct =
+    found === "spaces"
+      ? `to leave the data of spaces behind, write pools: [{ id: app, app: ${JSON.stringify(wanted)} }] there`
+      : "correct `app` there if it is wrong";
+  const reason = `${file} runs ${found}, not ${wanted}: ${correct}. Otherwise make a cluster in another folder, or give the application a pool of its own in this file`;
   throw new HotspareError("HS_USAGE", { reason });
 }
 
