@@ -576,6 +576,7 @@ export class Replica implements PoolAccess {
     this.#dispatch({ type: "tick", seed: this.#stepInputs() });
     this.#watch.follow(this.#options.localState.store.head);
     this.#purge();
+    this.#options.localState.store.cutLeftovers();
     this.#effects.leaveTerm();
   }
 

@@ -273,6 +273,7 @@ export class SqliteStore implements Store {
       this.#namedSuccessor = readNamedSuccessor(this.#applier, this.#head);
       this.#forgottenMs = this.#head?.logTimeMs ?? 0;
       this.#view.forget();
+      this.#wal.expectLeftovers();
       this.#refreshSchema();
       this.#ended(null, []);
     };
@@ -303,6 +304,10 @@ export class SqliteStore implements Store {
 
   trimWal(): void {
     if (this.#open === null) this.#wal.trim();
+  }
+
+  cutLeftovers(): void {
+    if (this.#open === null) this.#wal.cutLeftovers();
   }
 
   close(): void {

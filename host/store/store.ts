@@ -206,6 +206,8 @@ export interface Store {
    * failure of the disk
    */
   trimWal(): void;
+  /** Frees what a process has left in the WAL that ended during a long schema entry. Cheap; call it now and then. */
+  cutLeftovers(): void;
   /** The database file, for workers that take snapshots and hash the state on their own connections. */
   readonly file: string;
   close(): void;

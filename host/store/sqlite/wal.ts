@@ -5,6 +5,7 @@
  * It never waits for others: while a worker holds a snapshot for an image, the WAL grows, and is truncated afterwards.
  * Like every access to the file, it fails if the disk does. Without room it tries again later: the WAL has all data.
  */
+import { statSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { DatabaseSync } from "node:sqlite";
 import { SMALL_THREAD_HEAP } from "../../../shared/runtime/thread-heap.ts";
@@ -46,6 +47,8 @@ export class WalTruncator {
   #failure: Error | null = null;
   #database: DatabaseSync | null = null;
   #pausedCalls = 0;
+  /** Calls of `cutLeftovers` until it looks at the file; `null`: it has nothing to do. */
+  #leftoverCalls: number | null = 0;
 
   readonly #checkpointer: WalCheckpointer;
   readonly #onDisturbed: (disturbance: string) => void;
@@ -84,11 +87,34 @@ export class WalTruncator {
     }
   }
 
+  /** Another process has had the file, and may have ended in the middle of a transaction. */
+  expectLeftovers(): void {
+    this.#leftoverCalls = 0;
+  }
+
+  /**
+   * Frees the pages of a large transaction that was never committed. SQLite does not count them, so `trim` would leave them, and
+   * on a full disk no commit may come. Call it now and then, between batches.
+   */
+  cutLeftovers(): void {
+    if (this.#leftoverCalls === null || (this.#leftoverCalls -= 1) >= 0) return;
+    this.#leftoverCalls = PAUSE_CALLS;
+    try {
+      const fileBytes = statSync(`${this.#file}-wal`).size;
+      if (fileBytes < TRUNCATE_BYTES || fileBytes - this.#measure().walBytes < TRUNCATE_BYTES)
+        this.#leftoverCalls = null;
+      else this.#truncate(0);
+    } catch {
+      // The next commit meets a broken disk, too, and its caller knows what to do.
+    }
+  }
+
   /**
    * Closes the file, and waits until the thread has closed it, too. The last connection deletes the WAL by its name,
    * which another store may have by then.
    */
   close(): void {
+    this.#leftoverCalls = null;
     this.#database?.close();
     this.#database = null;
     if (this.#thread === null) return;

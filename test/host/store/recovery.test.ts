@@ -220,6 +220,22 @@ describe("the write-ahead log", () => {
     expect(replicas.primary.read((db) => db.prepare("select count(*) as n from t").get())).toEqual({ n: 8 });
   });
 
+  it("loses the pages of a long entry that was given up, as soon as its process has let go", () => {
+    using replicas = new Replicas(SCHEMA);
+    const { primary } = replicas;
+    primary.cutLeftovers();
+    const takeBack = primary.lend(() => undefined);
+    const entry = new DatabaseSync(primary.file);
+    entry.exec("begin; insert into t values (1, zeroblob(40000000))");
+    takeBack();
+    primary.cutLeftovers();
+    entry.close();
+    primary.trimWal();
+    expect(walBytes(replicas)).toBeGreaterThan(TRUNCATE_BYTES);
+    for (let call = 0; call < 65; call += 1) primary.cutLeftovers();
+    expect(walBytes(replicas)).toBe(0);
+  });
+
   it("is truncated at its last limit even if no thread had time", () => {
     using replicas = new Replicas(SCHEMA);
     megabytes(replicas, 70);
