@@ -273,7 +273,7 @@ export function whyMoved(
   if (last?.fitness.leaving ?? peer?.report.leaving) return `${from} stops, is offline or accepts no connections`;
   if (last === undefined) return peer?.isRefused ? `the process of ${from} has ended` : `${from} sends no beats`;
   if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
-  if (!last.fitness.routed) return `${from} has no host for some pool`;
+  if (!last.fitness.routed) return `${from} has no host for some pool, or a certificate of it has expired`;
   const hasOthers = [...last.claims.keys()].some((other) => other !== address);
   return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, through load or the network`;
 }
