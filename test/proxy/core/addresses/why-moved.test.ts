@@ -17,7 +17,7 @@ test.each<[string, HolderState, number]>([
   ["proxy-2 sends no beats", heard({}), 2000],
   ["the process of proxy-2 has ended", stepHolders(heard({}), { type: "refused", proxy: SECOND }, 0, RULES), 200],
   ["the machine of proxy-2 cannot have it", heard({ able: [] }), 0],
-  ["proxy-2 has no host for some pool", heard({ routed: false }), 0],
+  ["proxy-2 has no host for some pool, or a certificate of it has expired", heard({ routed: false }), 0],
   ["proxy-1 missed the beats of proxy-2, through load or the network", heard({}), 0],
 ])("an address has moved because %s", (cause, state, nowMs) => {
   expect(whyMoved(state, MOVE, nowMs, RULES)).toBe(cause);
