@@ -138,10 +138,18 @@ function usageError(error: CommanderError, args: readonly string[]): HotspareErr
   const reason = asksForHelp ? "the command is missing" : error.message.replace(/^error: /, "");
   const name = commandNameIn(args) ?? args[0] ?? "";
   const hasRun = args.some((arg) => /^--run(?:=|$)/.test(arg));
-  const hint = HINTS[error.code]?.[hasRun ? `${name} --run` : name] ?? HINTS[error.code]?.[name];
+  const hints = HINTS[error.code];
+  const hint = hints?.[isTimeSplit(args) ? "--at" : hasRun ? `${name} --run` : name] ?? hints?.[name];
   const whole = hint === undefined ? reason : `${reason.replace(/\n[^]*$/, "").replace(/\.$/, "")}. ${hint}`;
   return new HotspareError("HS_USAGE", { reason: oneLine(whole) }, { cause: error });
 }
+
+/** As in `--at yesterday 10:42` and `--at 10 minutes ago`. */
+const isTimeSplit = (args: readonly string[]): boolean =>
+  args.some(
+    (arg, at) =>
+      arg === "--at" && /^(?:\d{1,2}:\d\d\S*|at|ago|(?:sec|min|hour|day|week)[a-z]*)$/.test(args[at + 2] ?? ""),
+  );
 
 const STOP = "Ctrl-C ends hotspare up; systemctl stops an installed cluster";
 
@@ -151,6 +159,7 @@ const HINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     switchover: "Name the host with --to",
     failover: "Name the host with --to",
     jobs: "Operations are options, such as --retry <name>",
+    "--at": 'Put the time into quotes: --at "yesterday 10:42"',
     restore: "Name the new file with --to",
     up: "Name a folder with --folder, and an application with --app",
     "up --run": 'Put the whole command of --run into quotes: --run "node server.js"',
