@@ -1,5 +1,5 @@
 /** Backups of a cluster that serves: copied by a standby, complete at every moment, and enough to begin again. */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -72,6 +72,10 @@ test("hosts are killed while backups are made: each acknowledged write is in the
   expect(await nodes.command("status")).toMatch(/backup of pool main in .*copy: complete until \d+ m?s ago/);
   const counted = await nodes.command("sql", "--json", "--from", copy, "select count(*) as documents from documents");
   expect(JSON.parse(counted)).toEqual({ rows: [{ documents: ids.length }] });
+  const late = ["sql", "--from", copy, "--at", "now", "select 1", "--config", nodes.config];
+  expect(spawnSync(process.execPath, [MAIN, ...late], { encoding: "utf8" }).stderr).toMatch(
+    /the backup ends with this commit, of 20/,
+  );
   expect(isInClear(copy, "/spaces/") || isInClear(copy, "127.0.0.1")).toBe(false);
   await prove(nodes, copy);
   await adopt(nodes, copy, ids);

@@ -1,11 +1,10 @@
 /** Finds out which states of a pool a backup can restore: from when until when. */
 import type { Clock } from "../../../shared/clock.ts";
-import { isHotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { isBegun, listLines, readLine } from "../../../host/backup/backup-line.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
-import { findFirstMs, findPastCommit } from "../vault-reader/find-past-commit.ts";
+import { findFirstMs, findLastCommit } from "../vault-reader/find-past-commit.ts";
 
 export interface BackupSpan {
   readonly pool: PoolId;
@@ -50,12 +49,5 @@ async function gapsOf(lines: readonly LineVault[], pool: PoolId, nowMs: number):
   return gaps;
 }
 
-async function endOf(vault: LineVault, pool: PoolId, nowMs: number): Promise<number | null> {
-  try {
-    // Clocks of hosts may be ahead of this one.
-    return (await findPastCommit({ vault, pool, atMs: Number.MAX_SAFE_INTEGER, nowMs })).wallMs;
-  } catch (error) {
-    if (isHotspareError(error) && error.code === "HS_USAGE") return null;
-    throw error;
-  }
-}
+const endOf = async (vault: LineVault, pool: PoolId, nowMs: number): Promise<number | null> =>
+  (await findLastCommit({ vault, pool, nowMs }))?.wallMs ?? null;

@@ -3,13 +3,14 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { Lsn } from "../../../shared/position.ts";
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { fetchNamed } from "../../../host/backup/fetch-checkpoint.ts";
 import { followHistory, type Followed } from "../../../host/backup/follow-history.ts";
 import type { CommandContext, PoolOption } from "../terminal/command.ts";
 import { readPastTime } from "../terminal/past-time.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { findPastCommit, type PastCommit } from "../vault-reader/find-past-commit.ts";
+import { findLastCommit, findPastCommit, type PastCommit, type PastOptions } from "../vault-reader/find-past-commit.ts";
 import { backupPlaceOf, useNewestLine, withBackup } from "../vault-reader/open-backup.ts";
 import { withVault, type VaultChoice } from "../vault-reader/open-vault.ts";
 import { choosePoolIn } from "../vault-reader/pool-files.ts";
@@ -47,11 +48,12 @@ export async function restoreState(
   const nowMs = context.clock.wallMs();
   const atMs = options.at === undefined ? null : readTime(options.at, nowMs);
   const spinner = new Spinner(context, "reading the vault");
-  return await withHistory(config, options, context, async (vault, pool) => {
+  return await withHistory(config, options, context, async (vault, pool, endsBackup) => {
     return await withTarget(options.target, async (folder, file): Promise<Restored> => {
       const chosen = atMs === null ? null : await findPastCommit({ vault, pool, atMs, nowMs });
       const choice = chosen === null ? options : { lsn: chosen.lsn };
       const followed = await fetchState(choice, { vault, pool, folder, spinner }, context);
+      if (endsBackup) await warnAtEnd(followed.head.lsn, { vault, pool, nowMs }, context);
       spinner.setText("writing and checking the file");
       const server = await writeServerFolder({ vault, pool, store: followed.file, work: folder }, file);
       return { pool, ...followed, chosen, written: server ?? writePlainDatabase(pool, followed.file, file) };
@@ -66,21 +68,30 @@ async function withHistory<T>(
   config: Config,
   { from, ...options }: StateChoice,
   { clock, random, warn }: CommandContext,
-  use: (vault: Vault, pool: PoolId) => Promise<T>,
+  use: (vault: Vault, pool: PoolId, endsBackup: boolean) => Promise<T>,
 ): Promise<T> {
   if (from === undefined)
     return await withVault(config, { ...options, clock }, async ({ vault }) =>
-      use(vault, await choosePoolIn(vault, config, options.pool, warn)),
+      use(vault, await choosePoolIn(vault, config, options.pool, warn), false),
     );
   const place = backupPlaceOf(config, from);
   return await withBackup(place, { clock, random }, async (backup) => {
     const pool = await choosePoolIn(backup, config, options.pool, warn);
     return await useNewestLine({ backup, place, pool }, async (line, isNewest) => {
-      const used = await use(line, pool);
+      const used = await use(line, pool, isNewest);
       if (!isNewest) warn("the backup has a gap after this state, or another history: see hotspare backup list");
       return used;
     });
   });
+}
+
+/** A backup lags behind the vault, by days if it has failed. A state that could be restored is never withheld for this remark. */
+async function warnAtEnd(lsn: Lsn, backup: Omit<PastOptions, "atMs">, { warn }: CommandContext): Promise<void> {
+  const last = await findLastCommit(backup).catch(() => null);
+  if (last?.lsn !== lsn) return;
+  warn(
+    `the backup ends with this commit, of ${formatTime(last.wallMs)}. The pool may have later ones: without --from the vault answers`,
+  );
 }
 
 interface Reading {

@@ -1,6 +1,6 @@
 /** Finds the last commit of a pool up to a time, by reading some records of its journal. */
 import { readManifest } from "../../../shared/formats/checkpoint/read-manifest.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { Head } from "../../../shared/formats/journal/head.ts";
 import type { RecordHeader } from "../../../shared/formats/journal/record.ts";
@@ -41,6 +41,17 @@ interface DatedTerm extends PastTerm {
 /** @throws {HotspareError} HS_USAGE if that time cannot be restored; HS_RECORD_…, HS_VAULT_IO */
 export async function findPastCommit(options: PastOptions): Promise<PastCommit> {
   return await new PastCommits(options).find();
+}
+
+/** Returns the newest commit; `null`: the pool has none. @throws as `findPastCommit` */
+export async function findLastCommit(options: Omit<PastOptions, "atMs">): Promise<PastCommit | null> {
+  try {
+    // Clocks of hosts may be ahead of this one.
+    return await findPastCommit({ ...options, atMs: Number.MAX_SAFE_INTEGER });
+  } catch (error) {
+    if (isHotspareError(error) && error.code === "HS_USAGE") return null;
+    throw error;
+  }
 }
 
 /** Returns the first time that can be restored, to the second; `null`: the pool has no commit. @throws as `findPastCommit` */

@@ -123,10 +123,6 @@ async function run(written: Config, options: UndoOptions, context: CommandContex
     const restored = await restoreState(config, { ...options, target }, context);
     requireSureTime(restored.chosen, options, context);
     if (!options.json) await printNearby(restored, config, options, context);
-    if (options.from !== undefined && restored.chosen !== null)
-      context.warn(
-        `the backup's last commit until then is of ${formatTime(restored.chosen.wallMs)}. Rows that came after it do not come back; without --from the vault answers`,
-      );
     const file = databaseIn(past, options.database, data);
     const present =
       data === null
