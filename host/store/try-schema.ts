@@ -12,6 +12,7 @@ import { rowBytesOf, runOperations } from "./run-operations.ts";
 import { missingEntries, type SchemaEntry } from "./schema/schema-entries.ts";
 import { SchemaView } from "./schema/schema-view.ts";
 import { SqliteConnection } from "./sqlite/connection.ts";
+import { isFull } from "./sqlite/sqlite-errors.ts";
 
 export interface SchemaTrial {
   /** The store's database. */
@@ -48,7 +49,14 @@ export async function trySchema({ file, copy, entries }: SchemaTrial): Promise<n
       throw new HotspareError("HS_DATA_UNSUITABLE", { directory: dirname(copy), reason });
     }
     await backup(source, copy, { rate: PAGES_PER_STEP });
-    return run(copy, entries, Math.ceil(maxBytes / pageBytes));
+    try {
+      return run(copy, entries, Math.ceil(maxBytes / pageBytes));
+    } catch (error) {
+      // SQLite calls its limit a full disk.
+      if (!isFull(error)) throw error;
+      const reason = `the entries write more than the trial allows, which is a copy of ${Math.ceil(maxBytes / MIB)} MiB, or the disk has filled up meanwhile`;
+      throw new HotspareError("HS_DATA_UNSUITABLE", { directory: dirname(copy), reason }, { cause: error });
+    }
   } finally {
     source.close();
     removeCopy(copy);

@@ -7,6 +7,7 @@ import { SchemaWork } from "../../../host/replica/schema-work.ts";
 import type { Done, StartSchemaProcess } from "../../../host/store/schema-process.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { openStore, type SqliteStore } from "../../../host/store/sqlite-store.ts";
+import { trySchema } from "../../../host/store/try-schema.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { HandClock } from "./hand-clock.ts";
 import { POOL } from "./cluster.ts";
@@ -77,6 +78,14 @@ test("a standby reports a trial for which the disk has no room, and stays a cand
   asked[0]?.reject(FULL);
   await settled();
   expect([fitness.judge(store), fitness.untried]).toEqual([null, expect.stringMatching(/could not try.*9 MiB/)]);
+});
+
+test("a trial that reaches its own limit names that limit, and no full disk alone", async () => {
+  const entries = [
+    { id: "big", sql: "create table b (id integer primary key, v); insert into b values (1, zeroblob(80000000))" },
+  ];
+  const trial = trySchema({ file: store.file, copy: join(folder.path, "copy.db"), entries });
+  await expect(trial).rejects.toThrow(/write more than the trial allows, which is a copy of 65 MiB/);
 });
 
 test("a schema entry counts as under way while its process gives signs of life", async () => {
