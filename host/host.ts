@@ -309,6 +309,7 @@ class HostStart {
       bootId: this.#bootId,
       place: this.#options.place,
       home: this.#home,
+      backups: this.#config.backup,
       scheduler,
       control,
       removed,

@@ -5,6 +5,7 @@
 import type { Clock } from "../../shared/clock.ts";
 import type { BackupConfig, Config } from "../../shared/config/settings/config.ts";
 import { reasonOf } from "../../shared/errors.ts";
+import { sha256 } from "../../shared/hash.ts";
 import type { NodeId, PoolId, Sha256 } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import { slot, type Slot } from "../../shared/position.ts";
@@ -60,6 +61,9 @@ const LOOK_MS = 10_000;
 const RETRY_MS = 60_000;
 const ENDLESS = "it has not ended yet. Unless the pool is very large, check whether the place of the backup hangs";
 
+/** Tells other hosts that this one has the entry. If two name the same place differently, both copy, which does no harm. */
+export const backupName = ({ to, pools }: BackupConfig): string => sha256(`${to} ${pools?.join()}`).slice(0, 16);
+
 /** Returns a divisor of `every`, so that the host looks whenever a copy is due. */
 const lookMsOf = ({ everyMs }: BackupConfig): number => Math.floor(everyMs / Math.ceil(everyMs / LOOK_MS));
 
@@ -101,7 +105,7 @@ export class BackupKeeper {
 
   async #copyAll(backup: BackupConfig, worker: Pick<BackupWorker, "copy">, signal: AbortSignal): Promise<void> {
     const { to, key, keepMs, everyMs, pools } = backup;
-    const others = await this.#look();
+    const others = await this.#look(backupName(backup));
     for (const report of this.#options.reports()) {
       const pool = report.pool as PoolId;
       const isWanted = pools === null || pools.includes(pool);
@@ -184,14 +188,14 @@ export class BackupKeeper {
     kept.proofDueMs = clock.monotonicMs();
   }
 
-  /** Reads what the other hosts say of themselves. */
-  async #look(): Promise<ReadonlyMap<NodeId, ReadonlyMap<string, string>>> {
+  /** Reads what the other hosts say of themselves. One whose file lacks the entry would let its turn pass for ever. */
+  async #look(entry: string): Promise<ReadonlyMap<NodeId, ReadonlyMap<string, string>>> {
     const { others, readStatusFile, config } = this.#options;
     const pools = config().pools.map(({ id }) => id);
     const alive = new Map<NodeId, ReadonlyMap<string, string>>();
     for (const host of others()) {
       const found = await readStatusFile(host, pools).catch(() => null);
-      if (found === null) continue;
+      if (found === null || !(found.status.backups ?? []).includes(entry)) continue;
       const { status, isHeard } = found;
       const last = this.#ticks.get(host);
       const nowMs = this.#options.clock.monotonicMs();

@@ -6,7 +6,7 @@
  * may watch this host does not, it is written every second again.
  */
 import { STATUS_FILE_INTERVAL_MS, writeHostStatusFile } from "../../shared/formats/host-status-file.ts";
-import type { HostHome, HostStatusFile } from "../../shared/wire/host-status.ts";
+import { MAX_BACKUPS, type HostHome, type HostStatusFile } from "../../shared/wire/host-status.ts";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
 import type { BootId, NodeId } from "../../shared/ids.ts";
@@ -29,6 +29,8 @@ export interface StatusFileWriterOptions {
   readonly version: string;
   readonly place?: string | undefined;
   readonly home?: HostHome | undefined;
+  /** See `backupName`. Default: none. */
+  readonly backups?: readonly string[];
   readonly pools: (nowMs: number) => HostStatusFile["pools"];
   /** Returns the number of the newest revision that this host has read. */
   readonly revision: () => number;
@@ -103,7 +105,7 @@ export class StatusFileWriter {
   }
 
   #status(): HostStatusFile {
-    const { host, bootId, version, place, home, pools, revision, rest, clock } = this.#options;
+    const { host, bootId, version, place, home, backups = [], pools, revision, rest, clock } = this.#options;
     this.#tick += 1;
     return {
       host,
@@ -113,6 +115,7 @@ export class StatusFileWriter {
       ...(home !== undefined && { home }),
       ...(rest !== null && { restMs: rest.heardMs }),
       revision: revision(),
+      ...(backups.length > 0 && { backups: backups.slice(0, MAX_BACKUPS) }),
       tick: this.#tick,
       wallMs: clock.wallMs(),
       pools: pools(clock.monotonicMs()),

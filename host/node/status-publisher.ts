@@ -3,6 +3,7 @@
  * status file under `hosts/`.
  */
 import type { Clock } from "../../shared/clock.ts";
+import type { BackupConfig } from "../../shared/config/settings/config.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { HostHome, HostStatusFile } from "../../shared/wire/host-status.ts";
 import type { BootId, NodeId } from "../../shared/ids.ts";
@@ -10,6 +11,7 @@ import type { Log } from "../../shared/log.ts";
 import { programVersion } from "../../shared/runtime/program-version.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import { WriteProbe, type ProbeReport } from "../../shared/vault/write-probe.ts";
+import { backupName } from "../backup/backup-keeper.ts";
 import type { Control } from "../control/control.ts";
 import { DuplicateWatch } from "./duplicate-watch.ts";
 import { StatusFileWriter } from "./status-file-writer.ts";
@@ -24,6 +26,7 @@ export interface HostStatusPublisherOptions {
   readonly place: string | undefined;
   /** Where it sees the vault, and runs. */
   readonly home: HostHome | undefined;
+  readonly backups: readonly BackupConfig[];
   readonly scheduler: PoolScheduler;
   readonly vault: Vault;
   readonly control: Pick<Control, "publish" | "probe" | "duplicate" | "stopping">;
@@ -70,7 +73,14 @@ export class HostStatusPublisher {
       scheduler.status(nowMs).map(({ statusFileEntry }) => statusFileEntry);
     const { others: watchers, revision } = options;
     const seldom = rest && { unheardMs: rest.fileMs, heardMs: rest.heardFileMs, watchers };
-    const named = { host: self, bootId, place, home, version: programVersion() };
+    const named = {
+      host: self,
+      bootId,
+      place,
+      home,
+      version: programVersion(),
+      backups: options.backups.map(backupName),
+    };
     this.#statusFileWriter = removed
       ? null
       : new StatusFileWriter({ ...named, vault, pools, revision, rest: seldom, clock });

@@ -4,6 +4,7 @@ import { Count, Hex256 } from "./message-fields.ts";
 
 /** Largest number of state hashes and restored checkpoints for each pool; the newest ones. */
 export const MAX_CLAIMS = 16;
+export const MAX_BACKUPS = 64;
 
 const Hash = Type.String({ pattern: "^([0-9a-f]{64})?$" });
 /** What a host has in the folder of a server whose pool has no data yet. */
@@ -42,6 +43,8 @@ export const HostStatusFile = Type.Object({
   restMs: Type.Optional(Count),
   /** Number of the newest revision that the host has read; absent: an older host does not say. */
   revision: Type.Optional(Count),
+  /** Names of the entries of `backup` with which the host runs; absent: none, or an older host, which makes no backups. */
+  backups: Type.Optional(Type.Array(Type.String({ maxLength: 64 }), { maxItems: MAX_BACKUPS })),
   pools: Type.Array(
     Type.Object({
       pool: Type.String({ minLength: 1, maxLength: 64 }),

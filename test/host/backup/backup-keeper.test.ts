@@ -1,6 +1,6 @@
 /** Which host makes the backups, and what it does meanwhile. */
 import { expect, test } from "vitest";
-import { BackupKeeper } from "../../../host/backup/backup-keeper.ts";
+import { BackupKeeper, backupName } from "../../../host/backup/backup-keeper.ts";
 import type { BackupRequest } from "../../../host/backup/backup-messages.ts";
 import { backupHost } from "../../../host/core/policy/backup-turn.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -18,7 +18,8 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   const clock = new HandClock();
   const asked: BackupRequest[] = [];
   let told: readonly BackupReport[] = [];
-  const other = { tick: 0, role: "standby", isAlive: true };
+  const backup = { to: "/mnt/backup", everyMs, keepMs: 1, pools: null, key: null };
+  const other = { tick: 0, role: "standby", isAlive: true, backups: [backupName(backup)] };
   const claim = { slot: 5, hash: "0".repeat(64) };
   const proofs: (() => void)[] = [];
   const place = { isFull: false, hangs: false };
@@ -30,13 +31,13 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   };
   const keeper = new BackupKeeper({
     self: B,
-    backups: [{ to: "/mnt/backup", everyMs, keepMs: 1, pools: null, key: null }],
+    backups: [backup],
     config: () => ({ pools: [{ id: POOL }], hosts: [{ id: A }, { id: B }] }) as unknown as Config,
     others: () => [A],
     reports: () => [{ pool: POOL, role, slot: 9 } as unknown as PoolReport],
     readStatusFile: async () => {
       other.tick += other.isAlive ? 1 : 0;
-      const status = { tick: other.tick, pools: [{ pool: POOL, role: other.role, stateHashes: [claim] }] };
+      const status = { ...other, pools: [{ pool: POOL, role: other.role, stateHashes: [claim] }] };
       return { status, isHeard: false, askedMs: 0 } as never;
     },
     open: () => ({ copy, stop: () => undefined }),
@@ -56,6 +57,17 @@ test("a primary leaves the backup to a standby, and makes it when that one is go
   await clock.pass(2 * EVERY_MS);
   expect(asked.map(({ upTo, begins }) => [upTo, begins])).toEqual([[9, true], ...asked.slice(1).map(() => [9, false])]);
   expect(asked.length).toBeGreaterThan(0);
+  keeper.stop();
+});
+
+test.each([
+  ["no entry", []],
+  ["another entry", ["0123456789abcdef"]],
+])("a host does not wait for the turn of a standby whose file has %s for backups", async (_, backups) => {
+  const { keeper, clock, asked, other } = keeperOf("primary");
+  other.backups = backups;
+  await clock.pass(EVERY_MS);
+  expect(asked).not.toEqual([]);
   keeper.stop();
 });
 
