@@ -83,6 +83,12 @@ export const undoneData = (data: string): string =>
 export const unreadableData = (data: string, name: string, kept: string): string =>
   `somebody has put ${name} into ${data}, but this host may not read it. It has moved that file to ${kept}, with those that came at the same time. Run \`chown -R --reference=${data} ${kept}\`, and then move them back`;
 
+/** Files that have changed at the moment in which somebody disturbed a database. */
+export function companionData(data: string, names: readonly string[], kept: string): string {
+  const what = names.length === 1 ? `${names[0]}, which` : `${names.length} files, such as ${names[0]}, which`;
+  return `The pool has not taken ${what} changed at the same time. The host has moved that to ${kept}. If it is yours, run \`cp -a ${kept}/. ${data}\``;
+}
+
 /** Files that were in a folder before the pool came there. */
 export const foreignData = (data: string, aside: string): string =>
   `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them. ${OTHER_SERVER}`;

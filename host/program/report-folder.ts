@@ -6,15 +6,15 @@ import type { Log } from "../../shared/log.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
-import { deletedData, keptData, undoneData, unreadableData, unsavedData } from "./data-news.ts";
+import { companionData, deletedData, keptData, undoneData, unreadableData, unsavedData } from "./data-news.ts";
 import type { DeletedFiles } from "./data/deleted-files.ts";
-import { allFiles, isDenied, unseenFiles } from "./data/unseen-files.ts";
+import { allFiles, isDenied, unpublishedFiles, unseenFiles } from "./data/unseen-files.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
 
 export interface FolderNews {
   readonly access: Pick<PoolAccess, "id">;
   readonly published: Pick<PublishedFolder, "save" | "saveCopies" | "version">;
-  readonly health: Pick<ProgramHealth, "putsBack" | "noticed">;
+  readonly health: Pick<ProgramHealth, "putsBack" | "noticed" | "alsoNoticed">;
   readonly deleted: DeletedFiles;
   /** Whether somebody has deleted or replaced a database that the program had open. */
   readonly isLost: boolean;
@@ -26,12 +26,21 @@ export interface FolderNews {
 }
 
 export function reportFolder(folder: ProgramFolder, news: FolderNews): void {
-  const { access, published, health, deleted, isLost } = news;
-  try {
-    saveUnseen(folder, news);
-  } catch (error) {
-    health.noticed(`the host cannot keep the files in ${folder.path} that the pool does not have: ${reasonOf(error)}`);
-  }
+  const keep = (save: typeof saveUnseen): void => {
+    try {
+      save(folder, news);
+    } catch (error) {
+      news.health.noticed(
+        `the host cannot keep the files in ${folder.path} that the pool does not have: ${reasonOf(error)}`,
+      );
+    }
+  };
+  keep(saveUnseen);
+  reportDatabases(folder, news);
+  keep(saveCompanions);
+}
+
+function reportDatabases(folder: ProgramFolder, { access, published, health, deleted, isLost }: FolderNews): void {
   if (folder.overwritten !== null) {
     const moved = published.save(folder.path, folder.foreign);
     health.putsBack(keptData(join(folder.path, folder.overwritten), moved));
@@ -40,6 +49,14 @@ export function reportFolder(folder: ProgramFolder, news: FolderNews): void {
   const lost = isLost && folder.lost !== null ? join(folder.path, folder.lost) : null;
   const gone = folder.isGone ? folder.path : lost !== null && !existsSync(lost) ? lost : null;
   if (gone !== null) health.putsBack(deletedData(gone, access, deleted.recent));
+}
+
+/** People bring a database together with its uploads. Nobody can tell those from what unanswered requests have left. */
+function saveCompanions(folder: ProgramFolder, { published, health }: FolderNews): void {
+  if (folder.lost === null && folder.overwritten === null) return;
+  const names = unpublishedFiles(folder);
+  const kept = published.save(folder.path, names);
+  if (kept !== null) health.alsoNoticed(companionData(folder.path, names, kept));
 }
 
 /** The pool cannot take a file that this host may not read, and takes none before the program has answered. */

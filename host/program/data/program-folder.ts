@@ -31,7 +31,7 @@ export class ProgramFolder {
   /** Logs of databases that were deleted or replaced. The record under way may still need them. */
   readonly #gone: WriteAheadLog[] = [];
   /** State of the other files when they were last published. */
-  #published: ReadonlyMap<string, string> = new Map();
+  publishedFiles: ReadonlyMap<string, string> = new Map();
   /** What the pool has. */
   #known: ReadonlySet<string> = new Set();
   #files: ReadonlyMap<string, string> = new Map();
@@ -82,7 +82,7 @@ export class ProgramFolder {
     }
     if (!isPublished) return;
     for (const database of this.#databases.values()) database.published = database.seen;
-    this.#published = this.#files;
+    this.publishedFiles = this.#files;
     this.#known = new Set([...this.#databases.keys(), ...this.#files.keys()]);
   }
 
@@ -106,11 +106,11 @@ export class ProgramFolder {
 
   /** Other files that were made as they are in the pool, with their states then; `null`: the pool does not have them. */
   accept(states: ReadonlyMap<string, string | null>): void {
-    const files = new Map(this.#published);
+    const files = new Map(this.publishedFiles);
     for (const [path, state] of states)
       if (state === null) files.delete(path);
       else files.set(path, state);
-    [this.#published, this.#files] = [files, files];
+    [this.publishedFiles, this.#files] = [files, files];
     this.#known = new Set([...this.#databases.keys(), ...files.keys()]);
   }
 
@@ -162,7 +162,7 @@ export class ProgramFolder {
       else if (opened === "protected") files.set(name, `${state.text} protected`);
       else if (opened === "locked") locked = name;
       // Until it can be read the pool keeps what it has.
-      if (opened === "locked" && this.#published.has(name)) files.set(name, this.#published.get(name) ?? "");
+      if (opened === "locked" && this.publishedFiles.has(name)) files.set(name, this.publishedFiles.get(name) ?? "");
     }
     const gone = [...this.#databases].filter(([name]) => !names.has(name));
     lost ??= gone.find(([name, database]) => this.#isStillUsed(name, database))?.[0] ?? null;
@@ -327,7 +327,7 @@ export class ProgramFolder {
     const databases = places.flatMap(({ path, database }) => changedDatabase(this.path, path, database) ?? []);
     const files = this.#files;
     const present = new Set([...this.#databases.keys(), ...files.keys(), ...this.#renamed.keys()]);
-    const changed = [...files].filter(([path, state]) => this.#published.get(path) !== state);
+    const changed = [...files].filter(([path, state]) => this.publishedFiles.get(path) !== state);
     const deleted = [...this.#known].filter((path) => !present.has(path));
     return {
       changed: [...databases, ...changed.flatMap(([path]) => readFile(this.path, path) ?? [])],
@@ -338,7 +338,7 @@ export class ProgramFolder {
           database.published = place;
           database.log.published(place);
         }
-        [this.#published, this.#known, this.isPublished] = [files, present, true];
+        [this.publishedFiles, this.#known, this.isPublished] = [files, present, true];
       },
     };
   }
@@ -362,7 +362,7 @@ export class ProgramFolder {
     this.#databases.delete(name);
     this.#released.add(name);
     this.#files = new Map(this.#files).set(name, state);
-    this.#published = new Map(this.#published).set(name, state);
+    this.publishedFiles = new Map(this.publishedFiles).set(name, state);
   }
 
   /** Call it when no record is under way. */

@@ -9,7 +9,12 @@ import { filesBelow, stateOf } from "./folder-files.ts";
 import { BESIDE, type ProgramFolder } from "./program-folder.ts";
 
 /** Returns the files that are new or changed since the last scan. Databases that it has found do not count. */
-export function unseenFiles({ path, files, databases }: ProgramFolder): readonly string[] {
+export const unseenFiles = (folder: ProgramFolder): readonly string[] => otherThan(folder, folder.files);
+
+/** The same since the last record: a scan that finds a disturbed database is followed by none. */
+export const unpublishedFiles = (folder: ProgramFolder): readonly string[] => otherThan(folder, folder.publishedFiles);
+
+function otherThan({ path, databases }: ProgramFolder, files: ReadonlyMap<string, string>): readonly string[] {
   return allFiles(path).filter(
     (name) => !databases.has(name.replace(BESIDE, "")) && stateOf(join(path, name))?.text !== files.get(name),
   );

@@ -219,6 +219,15 @@ export class ProgramHealth {
     this.recall({ text: dated.slice(0, MAX_LETTERS), forMs: NOTICE_MS });
   }
 
+  /** Adds a sentence to the notice on the same event, because people see only the last notice. */
+  alsoNoticed(text: string): void {
+    if (this.#promised !== null) return this.putsBack(`${this.#promised}. ${text}`);
+    const { notice } = this;
+    if (notice === null || notice.forMs < NOTICE_MS - SERIES_MS) return this.noticed(text);
+    this.#options.log.warn({ reason: text }, "the pool does not take a change");
+    this.recall({ ...notice, text: `${notice.text}. ${text}`.slice(0, MAX_LETTERS) });
+  }
+
   /** Keeps a notice that will be true when the folder has the data of the pool: the vault may be gone as well. */
   putsBack(text: string): void {
     this.#promised = text;

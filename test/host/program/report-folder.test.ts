@@ -1,5 +1,15 @@
 /** Files that a person puts into the folder of a server, and that the pool cannot take. */
-import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  chownSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -7,10 +17,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { DeletedFiles } from "../../../host/program/data/deleted-files.ts";
 import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
+import { ProgramFailures } from "../../../host/program/process/program-failures.ts";
+import { ProgramHealth } from "../../../host/program/process/program-health.ts";
 import { reportFolder } from "../../../host/program/report-folder.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import { silentLog } from "../../../shared/log.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
+import { silent } from "../app/http/fake-pool-access.ts";
 import { NO_LARGE_FILES } from "./no-large-files.ts";
 
 const USER = 1234;
@@ -43,7 +56,11 @@ test.each([
     writeFileSync(join(data, "logo.png"), "logo");
     writeFileSync(join(data, "key.pem"), "key", { mode });
     const notices: string[] = [];
-    const health = { noticed: (text: string) => void notices.push(text), putsBack: () => undefined };
+    const health = {
+      noticed: (text: string) => void notices.push(text),
+      putsBack: () => undefined,
+      alsoNoticed: () => undefined,
+    };
     const deleted = new DeletedFiles(systemClock);
     reportFolder(folder, {
       access: { id: parsePoolId("main") },
@@ -71,7 +88,11 @@ test("a host keeps what changes while the program fails to start, however often 
     const [data, own] = [join(root, "data"), join(root, "host")];
     const published = new PublishedFolder(own, { files: NO_LARGE_FILES, folders: [] });
     const notices: string[] = [];
-    const health = { noticed: (text: string) => void notices.push(text), putsBack: () => undefined };
+    const health = {
+      noticed: (text: string) => void notices.push(text),
+      putsBack: () => undefined,
+      alsoNoticed: () => undefined,
+    };
     const news = { access: { id: parsePoolId("main") }, published, health, deleted: new DeletedFiles(systemClock) };
     const fail = (files: Readonly<Record<string, string>>): void => {
       for (const name of ["config.json", "other.txt"]) writeFileSync(published.locate(name), "of the pool");
@@ -109,11 +130,42 @@ test.each([
     const tell = (text: unknown): void => void told.push(text);
     const published = new PublishedFolder(join(root, "host"), { files: NO_LARGE_FILES, folders: [] });
     const news = { access: { id: parsePoolId("main") }, published, deleted: new DeletedFiles(systemClock) };
-    const listeners = { health: { noticed: tell, putsBack: tell }, log: { warn: tell } };
+    const listeners = { health: { noticed: tell, putsBack: tell, alsoNoticed: tell }, log: { warn: tell } };
     reportFolder(folder, { ...news, ...listeners, isLost: false, startMark, hasFailed });
     folder.close();
     expect(told).toEqual(
       Array.from({ length: count }, () => ({ reason: expect.stringContaining("stop the cluster") })),
     );
+  }),
+);
+
+test.each([
+  ["moved", renameSync],
+  ["copied", copyFileSync],
+])("a host keeps an upload that somebody has %s there together with a database, and says where", (_, bring) =>
+  asUser((root) => {
+    const [data, own, other] = [join(root, "data"), join(root, "host"), join(root, "other.db")];
+    mkdirSync(data);
+    writeFileSync(join(data, "old.jpg"), "published");
+    using db = new DatabaseSync(join(data, "club.db"));
+    db.exec("pragma journal_mode = wal; create table t (a)");
+    new DatabaseSync(other).exec("create table u (a); create table v (a)");
+    const folder = new ProgramFolder(data, true);
+    bring(other, join(data, "club.db"));
+    writeFileSync(join(data, "new.jpg"), "photo");
+    expect(() => folder.scan()).toThrow("while the program used it");
+    const health = new ProgramHealth({
+      clock: systemClock,
+      log: silent,
+      failures: new ProgramFailures(systemClock),
+    });
+    const published = new PublishedFolder(own, { files: NO_LARGE_FILES, folders: [] });
+    const news = { access: { id: parsePoolId("main") }, published, deleted: new DeletedFiles(systemClock), health };
+    health.noticed("the pool continues with club.db");
+    reportFolder(folder, { ...news, log: silentLog, isLost: false, startMark: null, hasFailed: false });
+    folder.close();
+    health.isBack();
+    expect(readdirSync(join(own, "before"))).toEqual(["new.jpg"]);
+    expect(health.notice?.text).toMatch(/club\.db.*The pool has not taken new\.jpg.*run `cp -a .*before\/\. /);
   }),
 );
