@@ -162,12 +162,14 @@ export class ControlState {
     const isOpen = (id: string): boolean => pools.some(({ pool }) => pool === id);
     const opening = this.#settings.pools.filter((id) => !isOpen(id) && this.takesPart(id));
     const unreachedBy = this.#reach.missing(nowMs);
+    // A host that stops hears nothing of its threads any more, which is no sign that they hang.
+    const mostTickMs = this.#isStopping ? 0 : awakeForMs;
     return {
       ...identity,
       ...this.#settings.configReport,
       mainTickAgeMs: Math.min(awakeForMs, Math.max(0, nowMs - tickMs)),
       probe: { ...probe, ageMs: Math.min(awakeForMs, probe.ageMs + Math.max(0, nowMs - this.#probe.atMs)) },
-      pools: pools.map((pool) => aged(pool, Math.max(0, nowMs - atMs), awakeForMs)),
+      pools: pools.map((pool) => aged(pool, Math.max(0, nowMs - atMs), mostTickMs)),
       ...(opening.length > 0 && { opening }),
       ...(this.#isStopping && { isStopping: true }),
       ...poolsVersionOf(this.#versions),
@@ -201,8 +203,8 @@ export class ControlState {
  * Adds the age of a report. A primary is always at the head; other hosts were there when they last reported. The same
  * holds for a thread's tick.
  */
-const aged = (pool: PoolReport, ageMs: number, awakeForMs: number): PoolReport => ({
+const aged = (pool: PoolReport, ageMs: number, mostTickMs: number): PoolReport => ({
   ...pool,
   ...(pool.role === "primary" ? {} : { lagMs: Math.round(pool.lagMs + ageMs) }),
-  ...(pool.tickAgeMs === undefined ? {} : { tickAgeMs: Math.round(Math.min(awakeForMs, pool.tickAgeMs + ageMs)) }),
+  ...(pool.tickAgeMs === undefined ? {} : { tickAgeMs: Math.round(Math.min(mostTickMs, pool.tickAgeMs + ageMs)) }),
 });

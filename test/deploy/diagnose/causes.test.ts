@@ -162,6 +162,12 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^copy the secret/,
   ],
   [
+    "the standby stops, and still waits for a request of another pool",
+    { hosts: [primary, { ...standby, report: report({}, { unfit: "the host stops" }) }] },
+    /^pool main: host-b cannot take over: the host stops$/,
+    /^wait until it has ended/,
+  ],
+  [
     "a new schema entry fails on the standby",
     {
       hosts: [primary, { ...standby, report: report({}, { unfit: "Cannot apply the schema entry b: no such table" }) }],

@@ -55,6 +55,13 @@ it("the control thread does not take the time during which the machine was suspe
   expect(known.report(71_000)).toMatchObject({ mainTickAgeMs: 10_000, probe: { ageMs: 10_000 } });
 });
 
+it("the control thread reports no hanging pool while its host finishes the last requests", () => {
+  const { state: known } = state(0);
+  known.setPools([{ ...POOL, tickAgeMs: 5 }], 1000);
+  known.setStopping();
+  expect(known.report(9000)).toMatchObject({ isStopping: true, pools: [{ tickAgeMs: 0 }] });
+});
+
 describe("while the main thread stands still, the control thread reports", () => {
   it("the growing age of its last tick", () => {
     const { tick, state: known } = state(1000);

@@ -201,6 +201,10 @@ const RESTORE_ENTRY =
 
 /** What helps a host that cannot take over, by the reason that it gives. `shared`: if other pools have the same application. */
 const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly shared?: string }[] = [
+  {
+    unfit: /^the host stops/,
+    mend: "wait until it has ended: it first lets requests finish, and hands its pools over. Then start it, unless a supervisor does",
+  },
   { unfit: /^it is starting/, mend: "wait: the host opens the pool in a moment" },
   {
     unfit: /^it does not know pool/,
