@@ -1,6 +1,17 @@
 /** Backups of a cluster that serves: copied by a standby, complete at every moment, and enough to begin again. */
 import { execFileSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
@@ -77,6 +88,16 @@ test("hosts are killed while backups are made: each acknowledged write is in the
     /the backup ends with this commit, of 20/,
   );
   expect(isInClear(copy, "/spaces/") || isInClear(copy, "127.0.0.1")).toBe(false);
+  const carried = join(nodes.folder, "carried");
+  symlinkSync(copy, carried);
+  const key = ["--from", carried, "--key", join(nodes.folder, "backup.key")];
+  expect(await nodes.output("backup", "list", "--from", carried)).toContain("--key");
+  for (const words of [
+    ["backup", "list"],
+    ["vault", "verify"],
+    ["sql", "select 'main' as pool"],
+  ])
+    expect(await nodes.command(...words, ...key)).toContain("main");
   await prove(nodes, copy);
   await adopt(nodes, copy, ids);
 });
@@ -171,4 +192,15 @@ test("backup adopt refuses the folder in which the original runs its server, and
   const args = [MAIN, "backup", "adopt", backups, "--yes", "--no-start", "--config", config];
   expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/in use by a host of another cluster/);
   expect(existsSync(config)).toBe(false);
+});
+
+test("restore writes no copy into the folder of a server", async () => {
+  const data = mkdtempSync(join(tmpdir(), "hotspare-shop-"));
+  onTestFinished(() => rmSync(data, { recursive: true }));
+  const nodes = await Nodes.make({ hosts: 1, extra: `pools: [{ id: main, run: "true", data: "${data}" }]` });
+  onTestFinished(() => nodes.end());
+  await expect(nodes.command("restore", "--to", join(data, "before"))).rejects.toThrow(
+    "inside the folder of the server",
+  );
+  expect(readdirSync(data)).toEqual([]);
 });

@@ -9,10 +9,11 @@ import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import type { BackupPlace } from "../../../host/backup/open-place.ts";
 import { spanOf, type BackupSpan } from "./backup-span.ts";
-import { backupPlaceOf, withBackup } from "../vault-reader/open-backup.ts";
+import { backupPlaceOf, keyOption, withBackup } from "../vault-reader/open-backup.ts";
 
 interface ListOptions extends CommandOptions {
   readonly from?: string;
+  readonly key?: string;
 }
 
 interface Place {
@@ -26,12 +27,13 @@ export function registerBackupList(group: Command, context: CommandContext): voi
   const command = group
     .command("list")
     .description("Shows from when until when each pool can be restored. Exit code 0, or 74 if a place cannot be read.")
-    .option("--from <place>", "only this folder, or s3://bucket/prefix");
+    .option("--from <place>", "only this folder, or s3://bucket/prefix")
+    .addOption(keyOption());
   configuredCommand(command, context, run, "hotspare backup list --config hotspare.yaml");
 }
 
-async function run(config: Config, { from, json }: ListOptions, context: CommandContext): Promise<void> {
-  const places = from === undefined ? config.backup : [backupPlaceOf(config, from)];
+async function run(config: Config, { from, key, json }: ListOptions, context: CommandContext): Promise<void> {
+  const places = from === undefined ? config.backup : [backupPlaceOf(config, from, key)];
   if (places.length === 0)
     throw new HotspareError("HS_USAGE", { reason: `${config.file} has no backup. docs/backup.md says how to begin` });
   const found = await Promise.all(places.map((place) => look(place, context)));

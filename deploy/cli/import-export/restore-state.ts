@@ -25,6 +25,8 @@ export interface StateChoice extends PoolOption, VaultChoice {
   readonly at?: string;
   /** A backup in place of the vault. */
   readonly from?: string;
+  /** The file with its key. */
+  readonly key?: string;
 }
 
 export interface Restored extends Followed {
@@ -66,7 +68,7 @@ export async function restoreState(
 /** Opens the vault, or the newest line of a backup that reaches back to the wanted state. */
 async function withHistory<T>(
   config: Config,
-  { from, ...options }: StateChoice,
+  { from, key, ...options }: StateChoice,
   { clock, random, warn }: CommandContext,
   use: (vault: Vault, pool: PoolId, endsBackup: boolean) => Promise<T>,
 ): Promise<T> {
@@ -74,7 +76,7 @@ async function withHistory<T>(
     return await withVault(config, { ...options, clock }, async ({ vault }) =>
       use(vault, await choosePoolIn(vault, config, options.pool, warn), false),
     );
-  const place = backupPlaceOf(config, from);
+  const place = backupPlaceOf(config, from, key);
   return await withBackup(place, { clock, random }, async (backup) => {
     const pool = await choosePoolIn(backup, config, options.pool, warn);
     return await useNewestLine({ backup, place, pool }, async (line, isNewest) => {

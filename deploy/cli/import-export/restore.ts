@@ -2,16 +2,18 @@
  * `hotspare restore`: writes a pool's state from the vault to a plain SQLite file, or the folder of an existing server as it
  * was. Only reads the vault, and works without running nodes.
  */
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { isInside } from "../../../shared/vault/mount.ts";
 import { configuredCommand, withPool, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { clockDoubts, lsnOption } from "./chosen-commit.ts";
 import { restoreState, type Restored, type StateChoice } from "./restore-state.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { nearbyCommits } from "../vault-reader/nearby-commits.ts";
+import { keyOption } from "../vault-reader/open-backup.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
 
 /** In an error. With `--json` the command lists all. */
@@ -32,6 +34,7 @@ export function restoreCommand(command: Command, context: CommandContext): void 
     .addOption(lsnOption())
     .option("--at <time>", 'the state at this time, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
+    .addOption(keyOption())
     .option("--force", "replace the file if it exists")
     .option("--host <host>", "use this host's mount point of the vault");
   configuredCommand(withPool(command), context, run, "hotspare restore --to app.db --config hotspare.yaml");
@@ -39,12 +42,21 @@ export function restoreCommand(command: Command, context: CommandContext): void 
 
 async function run(config: Config, options: RestoreOptions, context: CommandContext): Promise<void> {
   const target = { file: options.to, force: options.force === true, vaultPlace: vaultPlace(config, options.host) };
-  const restored = await restoreState(config, { ...options, target }, context);
   const file = resolve(options.to);
+  refuseInServer(file, config);
+  const restored = await restoreState(config, { ...options, target }, context);
   tell(restored, { file, json: options.json === true }, context);
   if (restored.chosen !== null && !options.json) await printNearby(restored, config, options, context);
   const missing = "missing" in restored.written ? restored.written.missing : [];
   if (missing.length > 0) throw new HotspareError("HS_RESTORE_INCOMPLETE", { file, missing: namesOf(missing) });
+}
+
+/** The pool would take the copy, and the work on it, for new data of its server. */
+function refuseInServer(file: string, { pools }: Config): void {
+  const pool = pools.find(({ data }) => data !== null && isInside(dirname(file), data));
+  if (pool === undefined) return;
+  const reason = `it lies inside the folder of the server of pool ${pool.id}. Name a place outside of ${pool.data}`;
+  throw new HotspareError("HS_TARGET_UNWRITABLE", { file, reason });
 }
 
 /** With a time, people often choose one that is a little too early or too late. */

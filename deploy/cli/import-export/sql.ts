@@ -21,6 +21,7 @@ import {
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
+import { keyOption } from "../vault-reader/open-backup.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
 import { clockDoubts, lsnOption } from "./chosen-commit.ts";
 import { databaseIn } from "./database-in.ts";
@@ -40,6 +41,7 @@ export function sqlCommand(command: Command, context: CommandContext): void {
     .option("--at <time>", 'the state at this time, such as "10:42", "yesterday 10:42" or "10 minutes ago"')
     .addOption(lsnOption())
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
+    .addOption(keyOption())
     .option("--database <file>", "for an existing server with several databases: which one, below its data folder")
     .option("--host <host>", "use this host's mount point of the vault");
   withExample(

@@ -1,6 +1,7 @@
 /** Opens the backups of a cluster for one command. */
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
+import { Option } from "commander";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
@@ -14,13 +15,17 @@ import { readPlaceMark } from "../../../host/backup/backup-place.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
 
-/** Returns the place with the settings of its connection, if the configuration has it. */
-export function backupPlaceOf({ backup }: Pick<Config, "backup">, from: string): BackupPlace {
+export const keyOption = (): Option =>
+  new Option("--key <file>", "the key of an encrypted backup that the configuration does not have");
+
+/** Returns the place with the settings of its connection, if the configuration has it. @param key a file that a person has named */
+export function backupPlaceOf({ backup }: Pick<Config, "backup">, from: string, key?: string): BackupPlace {
+  const named = key === undefined ? {} : { key: resolve(key) };
   const written = isBucket(from) ? from.replace(/\/+$/, "") : resolve(from);
   const known = backup.find(({ to }) => to === written || placeText(to) === written);
-  if (known !== undefined) return known;
+  if (known !== undefined) return { ...known, ...named };
   const to = isBucket(written) ? formatBucketUrl({ ...parseBucketUrl(written), pollMs: DEFAULT_POLL_MS }) : written;
-  return { to, key: null };
+  return { to, key: null, ...named };
 }
 
 /** Whether a key is needed to read it. */

@@ -12,7 +12,7 @@ import { listLines } from "../../../host/backup/backup-line.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
-import { backupPlaceOf, withBackup } from "../vault-reader/open-backup.ts";
+import { backupPlaceOf, keyOption, withBackup } from "../vault-reader/open-backup.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { withVault, type OpenVault, type VaultChoice } from "../vault-reader/open-vault.ts";
@@ -21,6 +21,7 @@ import { verifyPool, type PoolVerification } from "../vault-reader/verify-pool.t
 
 interface VerifyOptions extends CommandOptions, PoolOption, VaultChoice {
   readonly from?: string;
+  readonly key?: string;
 }
 
 /** Largest number of problems to print. */
@@ -33,7 +34,8 @@ export function registerVaultVerify(group: Command, context: CommandContext): vo
       "Reads every record, every checkpoint and all file contents, and verifies checksums and the chain. Exit code 0, or 65 with the first problem.",
     )
     .option("--host <host>", "use this host's mount point")
-    .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix");
+    .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
+    .addOption(keyOption());
   configuredCommand(withPool(command), context, run, "hotspare vault verify --config hotspare.yaml");
 }
 
@@ -50,7 +52,9 @@ async function run(config: Config, options: VerifyOptions, context: CommandConte
   const verifying =
     from === undefined
       ? withVault(config, { ...options, clock: context.clock }, verifyAll)
-      : withBackup(backupPlaceOf(config, from), context, (backup) => verifyLines(backup, options.pool, progress));
+      : withBackup(backupPlaceOf(config, from, options.key), context, (backup) =>
+          verifyLines(backup, options.pool, progress),
+        );
   const pools = await verifying.finally(() => spinner.end());
   context.print(options.json ? JSON.stringify({ pools: pools.map(jsonOf) }) : pools.map(textOf).join("\n"));
   const [first] = pools.flatMap(({ problems }) => problems);

@@ -20,6 +20,7 @@ import {
 import { confirm, type YesOption } from "../../terminal/confirm.ts";
 import { formatTime } from "../../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../../terminal/plain-table.ts";
+import { keyOption } from "../../vault-reader/open-backup.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
 import { ALL_COLUMNS, columnQuestion, onlyColumns, tablesWith } from "./changed-columns.ts";
@@ -104,6 +105,7 @@ export function undoCommand(command: Command, context: CommandContext): void {
     .option("--dry-run", "only show what was deleted or changed")
     .option("--yes", "do not ask")
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
+    .addOption(keyOption())
     .option("--database <file>", "if the server has several databases: which one, below its data folder")
     .option("--host <host>", "use this host's mount point of the vault");
   configuredCommand(withPool(command), context, run, 'hotspare undo --at "10 minutes ago" --table orders --dry-run');
