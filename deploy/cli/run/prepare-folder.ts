@@ -2,7 +2,7 @@
  * Prepares the folder of a local cluster: uses an existing one with its data, or creates it. Before it creates or
  * starts anything, it checks the configuration, the ports, and whether the vault is the right one and writable.
  */
-import { existsSync, mkdirSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -80,6 +80,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   const { env, clock, random } = context;
   const file = resolve(options.folder, "hotspare.yaml");
   const isNew = !existsSync(file);
+  const isOwnFolder = !existsSync(options.folder);
   if (isNew) requireApart(options, options.folder);
   if (isNew) refuseBareName(options.app, file);
   const ports = options.port === undefined ? DEFAULT_PORTS : portBlock(options.port);
@@ -111,6 +112,8 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   const { config } = await initialised({ file, template, env, random, clock }).catch((error: unknown) => {
     throw withoutVault(isNew ? withRest(error, planned) : error, planned);
   });
+  // It usually lies in a project, and has the secret and all data.
+  if (isOwnFolder) writeFileSync(join(options.folder, ".gitignore"), "*\n");
   await withVault(config, { clock }, async (place) => {
     for (const self of chosen.hosts) await requireOwnVault({ ...place, config, self });
     await probeVault(place, random);

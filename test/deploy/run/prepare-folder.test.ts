@@ -349,3 +349,11 @@ test("up asks whether a name that is no package means a file, and creates nothin
   }
   expect(existsSync(folder)).toBe(false);
 });
+
+test("up keeps a folder that it makes out of git, and leaves a project's own folder as it is", async () => {
+  const [made, own] = [newFolder(), newFolder()];
+  mkdirSync(own, { recursive: true });
+  const [port = 0] = await freePorts(PORTS_IN_BLOCK);
+  for (const folder of [made, own]) await prepareFolder({ folder, port }, SILENT);
+  expect([readFileSync(join(made, ".gitignore"), "utf8"), existsSync(join(own, ".gitignore"))]).toEqual(["*\n", false]);
+});
