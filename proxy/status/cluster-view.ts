@@ -12,7 +12,7 @@ import {
 import { exportEntry, soleHostOf } from "../../shared/formats/revisions/pool-decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { entryOf } from "../../shared/wire/pool-entry.ts";
-import { brokenProgram, longStart } from "../../shared/wire/program-report.ts";
+import { brokenProgram, hopelessStart, longStart } from "../../shared/wire/program-report.ts";
 import { releaseName, releaseOf } from "../../shared/wire/release-name.ts";
 import type { HostReport, PoolReport } from "../../shared/wire/reports.ts";
 import { EXPIRED, hasExpired } from "../../shared/wire/eligibility.ts";
@@ -125,10 +125,10 @@ function poolView(seen: SeenPool, heard: Heard) {
     return entry === null ? [] : [{ ...entry, host }];
   });
   const own = reports.find(({ host }) => host === primary);
-  const broken = own === undefined ? null : (brokenProgram(own) ?? longStart(own));
   const entering = primary === null ? enteringText(reports) : null;
   const problem = writeProblem(seen, heard);
   const standbys = reports.filter(({ host, role }) => host !== primary && role === "standby");
+  const broken = own === undefined ? null : (brokenProgram(own) ?? hopelessStart(own, standbys) ?? longStart(own));
   const decided = poolDecisions(heard.decisions);
   return {
     ...seen,

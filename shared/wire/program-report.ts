@@ -134,6 +134,15 @@ const LONG_START_MS = 30_000;
 export const longStart = ({ program }: Reporting): string | null =>
   program?.state === "starts" && (program.forMs ?? 0) >= LONG_START_MS ? stateRemarks(program, null).join("; ") : null;
 
+/**
+ * Returns why a start gives no hope: hosts take turns with a program that fails on all of them, and each start would hide that
+ * for some seconds. `null`: it has not failed here, or another host may do better.
+ */
+export function hopelessStart(own: Reporting, standbys: readonly Reporting[]): string | null {
+  if (own.program?.state !== "starts" || !standbys.every(hasFailed)) return null;
+  return failureText(own, "here");
+}
+
 interface Running extends Reporting {
   readonly workerProblem?: string | undefined;
 }

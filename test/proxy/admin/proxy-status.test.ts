@@ -81,6 +81,18 @@ test("the status shows a pool whose program does not start as failing until the 
   expect(shown({ state: "answers" }, "the program keeps a lock").pools[0]?.state).toBe("serving");
 });
 
+test("a pool stays failing during another start of a program that has failed on all hosts", () => {
+  const world = new World().atWork();
+  const failed = { times: 3, atMs: 0, reason: "No module named 'nosuch'" };
+  const known = primary(A, 1);
+  const program = { state: "starts", failed } as const;
+  world.after(100).heard(A, { ...known, pools: known.pools.map((pool) => ({ ...pool, program })) });
+  const shown = () => statusOf(world, RULES)(world.nowMs).pools[0];
+  expect(shown()?.state).toBe("serving");
+  for (const host of [B, C]) world.after(10).heard(host, report(host, { program: { state: "fails", failed } }));
+  expect(shown()).toMatchObject({ state: "failing", trouble: expect.stringContaining("nosuch") });
+});
+
 test("the status says that a program still starts, although its pool counts as served", () => {
   const world = new World().atWork();
   const program = { state: "starts", forMs: 12_000 } as const;
