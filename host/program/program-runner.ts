@@ -27,7 +27,7 @@ import { MANY_FAILURES, nextHosts, ProgramFailures, type NextHosts } from "./pro
 import { ProgramHealth } from "./process/program-health.ts";
 import { diagnoseProgram } from "./process/diagnose-program.ts";
 import { MisplacedData } from "./process/misplaced-data.ts";
-import { usesDeleted } from "./process/program-problem.ts";
+import { usesDeleted, writesTo } from "./process/program-problem.ts";
 import { endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
 import { ProgramProcess } from "./process/program-process.ts";
 import { awaited, endsSoon, type RunningProgram } from "./running-program.ts";
@@ -303,7 +303,8 @@ export class ProgramRunner implements PrimaryTask {
       confirm: () => this.#options.access.read({ type: "linearizable" }, () => undefined),
       clock,
     });
-    folder.isInUse = (name, now) => usesDeleted(program.pid, folder.path, name, now);
+    folder.isInUse = (name, inode, now) =>
+      usesDeleted(program.pid, folder.path, name, now) || writesTo(program.pid, inode);
     const stop = (): void => {
       over.abort(signal.reason);
       void program.stop();

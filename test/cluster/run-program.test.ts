@@ -162,6 +162,23 @@ test("a request just after somebody has moved another database over that of the 
   }
 });
 
+test("writes reach the vault after somebody has moved the folder of a running server aside, and a backup there", async () => {
+  const [data, backup] = [join(nodes.folder, "notes"), join(nodes.folder, "backup")];
+  expect((await post("saved")).ok).toBe(true);
+  await nodes.command("restore", "--to", backup);
+  const primary = await nodes.served();
+  // No scan may find the place empty, which is another accident.
+  await nodes.signal(primary, "SIGSTOP");
+  renameSync(data, `${data}.old`);
+  renameSync(backup, data);
+  await nodes.signal(primary, "SIGCONT");
+  for (const text of ["first", "second"]) expect((await post(text)).ok).toBe(true);
+  const found = await nodes.command("sql", "--json", "select text from note");
+  expect(JSON.parse(found)).toMatchObject({
+    rows: expect.arrayContaining(["saved", "first", "second"].map((text) => ({ text }))),
+  });
+});
+
 test("a large file outlives its primary, and comes back to a host that has lost its disk", async () => {
   await nodes.end({ keep: false });
   nodes = await Nodes.make({

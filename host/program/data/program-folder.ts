@@ -36,10 +36,10 @@ export class ProgramFolder {
   #known: ReadonlySet<string> = new Set();
   #files: ReadonlyMap<string, string> = new Map();
   /**
-   * Whether the program still has a database open that was deleted, or is called `now` by now. It would write to where nobody
-   * looks.
+   * Whether the program still has a database open that was deleted, moved out of the folder, or is called `now` by now. It would
+   * write to where nobody looks.
    */
-  isInUse: (name: string, now?: string) => boolean = () => false;
+  isInUse: (name: string, inode: bigint, now?: string) => boolean = () => false;
   /** Such a database, as of the last `scan`. */
   #lost: string | null = null;
   /** Over which somebody has moved another file, beside the log of the old one. */
@@ -250,8 +250,8 @@ export class ProgramFolder {
     return isMixed;
   }
 
-  #isStillUsed(name: string, { published }: Database, now?: string): boolean {
-    return published !== null && this.isInUse(name, now);
+  #isStillUsed(name: string, { published, inode }: Database, now?: string): boolean {
+    return published !== null && this.isInUse(name, inode, now);
   }
 
   /** Lets a database keep its log under its new name. Returns whether the program does not have it open. */

@@ -2,7 +2,7 @@
  * Finds out why a program cannot work here, from what Linux tells about its processes. Each result is a sentence for the
  * log and `hotspare status` that also says what to change; `null`: nothing was found.
  */
-import { closeSync, constants, existsSync, openSync, readSync, realpathSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, join, sep } from "node:path";
 import type { ProgramProcess } from "./program-process.ts";
 import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
@@ -126,6 +126,22 @@ export function usesDeleted(pid: number, data: string, name: string, now = `${na
   // Every living process has its output open.
   if (files.length === 0) return existsSync("/proc/self/fd");
   return files.includes(`${realpathSync(data)}${sep}${now}`);
+}
+
+/** Whether a program may write to that file, wherever it is by now: people move the whole folder aside, and put a backup there. */
+export const writesTo = (pid: number, inode: bigint): boolean =>
+  descriptorsOf(pid).some(
+    ({ file, descriptor }) =>
+      file.startsWith("/") && !isOfKernel(file) && inodeOf(descriptor) === inode && mayWrite(flagsOf(descriptor)),
+  );
+
+/** Does not open the file, because closing it would release the locks of this host. `null`: the program has closed it. */
+function inodeOf(descriptor: string): bigint | null {
+  try {
+    return statSync(descriptor.replace("/fdinfo/", "/fd/"), { bigint: true }).ino;
+  } catch {
+    return null;
+  }
 }
 
 const DELETED = " (deleted)";
