@@ -76,7 +76,8 @@ export const downloadCopy: PageOperation<CopyOptions> = {
       const output = await perform(
         [process.execPath, ...process.execArgv, process.argv[1] ?? "", ...words],
         { pool, folder },
-        context,
+        // The command names the chosen commit in its own zone.
+        moment === null ? context : { ...context, env: { ...context.env, TZ: moment.zone } },
       );
       for (const line of output.split("\n")) if (CHOICE.test(line)) context.onStep?.(line);
       // An existing server has a folder.
@@ -97,6 +98,7 @@ const remove = (folder: string): void => rmSync(folder, { recursive: true, force
 
 interface Moment {
   readonly iso: string;
+  readonly zone: string;
   /** For people, with its zone. */
   readonly text: string;
 }
@@ -110,7 +112,7 @@ function momentOf({ options: { at, zone: given }, context }: Order<CopyOptions>)
   if ("problem" in found) throw misused(`at: found ${at}. ${found.problem}`);
   const date = new Date(found.atMs);
   // In Swedish the date is written as in ISO 8601.
-  return { iso: date.toISOString(), text: `${date.toLocaleString("sv-SE", { timeZone: zone })} (${zone})` };
+  return { iso: date.toISOString(), zone, text: `${date.toLocaleString("sv-SE", { timeZone: zone })} (${zone})` };
 }
 
 const wordsOf = (pool: string, moment: Moment | null): readonly string[] => [
