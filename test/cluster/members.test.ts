@@ -82,3 +82,9 @@ it("a cluster that was stopped moves from a folder to the disks of members, and 
   const { spaces } = (await (await fetch(`${nodes.url()}/spaces`)).json()) as { spaces: { space: string }[] };
   expect(spaces.map(({ space }) => space)).toEqual(["first", "second", "third"]);
 });
+
+it("a command that reads the vault says that members must run, after somebody has stopped all processes", async () => {
+  nodes = await Nodes.make({ hosts: 3, onMembers: true });
+  for (const member of nodes.members) await nodes.signal(member, "SIGTERM");
+  await expect(nodes.command("history")).rejects.toThrow("Two members of the vault must run");
+});

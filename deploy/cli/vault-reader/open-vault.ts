@@ -43,7 +43,8 @@ export async function withVault<T>(
     const look = checkVaultIdentity({ vault, directory }, config.vault.id);
     const identity = await withTimeout(look, null, { clock, timeoutMs: PATIENCE_MS });
     if (identity === null) {
-      const reason = `${placeLabel(directory)} does not answer within ${PATIENCE_MS / 1000} s`;
+      const cure = config.vault.members.length === 0 ? "" : START_MEMBERS;
+      const reason = `${placeLabel(directory)} does not answer within ${PATIENCE_MS / 1000} s${cure}`;
       throw new HotspareError("HS_VAULT_IO", { action: "read", name: "its identity", reason });
     }
     return await use({ vault, directory, identity });
@@ -51,6 +52,9 @@ export async function withVault<T>(
     await vault.close();
   }
 }
+
+const START_MEMBERS =
+  ". Two members of the vault must run, also while all hosts are stopped: start them if they do not";
 
 /** The share may hang, and a command that only adds a remark from it must still end. */
 const GLANCE_MS = 5000;
