@@ -95,7 +95,8 @@ export class EarlyProgram {
     if (running === null) return null;
     try {
       const mark = await this.#catchUp(running.early);
-      const { folder } = running.early;
+      const { folder, migrated } = running.early;
+      if (migrated !== null) throw new Error(`it or the primary has migrated ${migrated} since its start`);
       const problem = problemOfOpenFiles(running.process.pid, folder.path, (path) => folder.databases.has(path));
       if (problem !== null) throw new Error(problem);
       this.#published.keep(folder.path);

@@ -18,6 +18,7 @@ import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { zstdDecompressSync } from "node:zlib";
 import type { Db, Row } from "../../store/sqlite/db.ts";
+import { quoteName } from "../../store/sqlite/sql-tokens.ts";
 import { overwritePages } from "./overwrite-pages.ts";
 import { isEmptyFile, setTime, stateOf } from "./folder-files.ts";
 import type { Database } from "./changed-database.ts";
@@ -46,6 +47,8 @@ export class EarlyFolder {
   /** The databases with which the program began. */
   readonly #first: ReadonlySet<string>;
   #version: number;
+  /** A database in which this host has discarded a migration of the program, or applied one of the primary; `null`: none. */
+  migrated: string | null = null;
 
   /** `path` has the files of the pool at that version. */
   constructor(path: string, version: number) {
@@ -111,7 +114,10 @@ export class EarlyFolder {
     if (numbers.length === 0 && isSame(log.place, published)) return;
     const pageBytes = Number(row["block_bytes"]);
     const pageCount = Number(row["bytes"]) / pageBytes;
-    const place = overwritePages(this.#connectionTo(name), log, (last) => {
+    const connection = this.#connectionTo(name);
+    let before: string | null = null;
+    const place = overwritePages(connection, log, (last) => {
+      if (this.migrated === null) before = migrationsOf(connection);
       const own = log.changes(published, last);
       // The whole host waits meanwhile.
       if (last.frame - (last.salt === published.salt ? published.frame : 0) > MAX_PAGES)
@@ -130,6 +136,10 @@ export class EarlyFolder {
     if (place === null) throw new Error(`the log of ${name} does not begin`);
     database.published = place;
     log.published(place);
+    if (before === null) return;
+    // It stays so if the comparison fails.
+    this.migrated = name;
+    if (before === migrationsOf(connection)) this.migrated = null;
   }
 
   #connectionTo(name: string): DatabaseSync {
@@ -181,6 +191,24 @@ class Unready extends Error {}
 
 /** Whether to call `follow` again, because the program was writing. */
 export const isBusy = (error: unknown): boolean => error instanceof Unready || isLocked(error);
+
+/** Where the usual tools note what they have run. */
+const MIGRATIONS = /migration|alembic|changelog|schema_history|(?:schema|db)_version/i;
+
+/** Returns a text that a migration changes, and that the ordinary writes of timers and jobs do not. */
+function migrationsOf(database: DatabaseSync): string {
+  const rowsOf = (sql: string): readonly (readonly unknown[])[] => {
+    const statement = database.prepare(sql);
+    statement.setReadBigInts(true);
+    return statement.all().map(Object.values);
+  };
+  const schema = rowsOf("select name, type = 'table' and rootpage > 0, sql from sqlite_schema");
+  const notes = schema
+    .filter(([name, isTable]) => isTable === 1n && MIGRATIONS.test(String(name)))
+    .map(([name]) => quoteName(String(name)))
+    .map((table) => [rowsOf(`select count(*) from ${table}`), rowsOf(`select * from ${table} limit 100`)]);
+  return String([rowsOf("pragma user_version"), schema, notes]);
+}
 
 function contentOf(db: Db, version: number, path: string, number: number): Buffer {
   const block = blockOf(db, version, path, number);

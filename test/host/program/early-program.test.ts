@@ -63,7 +63,7 @@ beforeEach(() => {
   pool = memory as unknown as Db;
   served = new ProgramFolder(join(root, "served"), false);
   primary = new DatabaseSync(join(root, "served", "app.db"));
-  primary.exec("create table t (a)");
+  primary.exec("create table t (a); create table app_migrations (id)");
   write(1);
 });
 afterEach(async () => {
@@ -184,6 +184,12 @@ test("a program that starts in advance does not take the folder of another host 
 
 test.each([
   ["has a file open in which it may write anywhere", `fs.openSync(process.env.DATA + "/notes.txt", "r+")`],
+  ["has added a column", `db.exec("alter table t add b")`],
+  ["has raised its version", `db.exec("update t set a = 100; pragma user_version = 1")`],
+  [
+    "has noted a migration, which the host discarded long before",
+    `db.exec("insert into app_migrations values (1)"); while (db.prepare("select 1 from app_migrations").get());`,
+  ],
   ["has a file open that the pool does not have", `fs.openSync(process.env.DATA + "/own.txt", "a")`],
 ])("a program that %s starts again at the takeover", async (_, does) => {
   const program = start({ does });
