@@ -117,7 +117,11 @@ export class EarlyFolder {
     const connection = this.#connectionTo(name);
     let before: string | null = null;
     const place = overwritePages(connection, log, (last) => {
-      if (this.migrated === null) before = migrationsOf(connection);
+      if (this.migrated === null) {
+        before = migrationsOf(connection);
+        // The database counts as migrated until the comparison has succeeded: an error may come after the pages are replaced.
+        this.migrated = name;
+      }
       const own = log.changes(published, last);
       // The whole host waits meanwhile.
       if (last.frame - (last.salt === published.salt ? published.frame : 0) > MAX_PAGES)
@@ -136,10 +140,7 @@ export class EarlyFolder {
     if (place === null) throw new Error(`the log of ${name} does not begin`);
     database.published = place;
     log.published(place);
-    if (before === null) return;
-    // It stays so if the comparison fails.
-    this.migrated = name;
-    if (before === migrationsOf(connection)) this.migrated = null;
+    if (before !== null && before === migrationsOf(connection)) this.migrated = null;
   }
 
   #connectionTo(name: string): DatabaseSync {
