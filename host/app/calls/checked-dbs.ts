@@ -192,6 +192,6 @@ function refuseIterator(): never {
   throw new HotspareError("HS_WRITE_MISUSE", { reason });
 }
 
-/** Not so are options as for node:sqlite, and the index and list that `texts.map(db.prepare)` passes. */
+/** An object of options, as node:sqlite takes it, is no value. Nor are the index and the list that `texts.map(db.prepare)` passes. */
 const areValues = ([first, second]: readonly unknown[]): boolean =>
   Array.isArray(first) || (first !== undefined && typeof first !== "object" && !Array.isArray(second));

@@ -11,7 +11,7 @@ import { BESIDE, type ProgramFolder } from "./program-folder.ts";
 /** Returns the files that are new or changed since the last scan. Databases that it has found do not count. */
 export const unseenFiles = (folder: ProgramFolder): readonly string[] => otherThan(folder, folder.files);
 
-/** The same since the last record: a scan that finds a disturbed database is followed by none. */
+/** Returns those that have changed since the last record. The host publishes nothing after a scan that finds a disturbed database. */
 export const unpublishedFiles = (folder: ProgramFolder): readonly string[] => otherThan(folder, folder.publishedFiles);
 
 function otherThan({ path, databases }: ProgramFolder, files: ReadonlyMap<string, string>): readonly string[] {
