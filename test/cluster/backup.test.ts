@@ -98,9 +98,22 @@ test("hosts are killed while backups are made: each acknowledged write is in the
     ["sql", "select 'main' as pool"],
   ])
     expect(await nodes.command(...words, ...key)).toContain("main");
+  readWithoutConfiguration(join(nodes.folder, "laptop"), key, ids);
   await prove(nodes, copy);
   await adopt(nodes, copy, ids);
 });
+
+function readWithoutConfiguration(cwd: string, from: readonly string[], ids: readonly string[]): void {
+  mkdirSync(cwd);
+  const hotspare = (...words: readonly string[]) =>
+    spawnSync(process.execPath, [MAIN, ...words, ...from], { cwd, encoding: "utf8" });
+  expect(hotspare("backup", "list").stdout).toContain("main");
+  expect(hotspare("sql", "select 'read' as what").stdout).toContain("read");
+  expect(hotspare("restore", "--to", "a.db").status).toBe(0);
+  const restored = idsIn(join(cwd, "a.db"));
+  expect(ids.filter((id) => !restored.has(id))).toEqual([]);
+  expect(hotspare("restore", "--to", "b.db", "--config", "mistyped.yaml").stderr).toContain("mistyped.yaml");
+}
 
 /** Restores the backup up to a record at which the hosts have computed the hash of their state. */
 async function prove(nodes: Nodes, copy: string): Promise<void> {

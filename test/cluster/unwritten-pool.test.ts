@@ -41,7 +41,7 @@ test("a file that lacks only an added pool counts as the same configuration, and
       "another configuration",
     );
   for (const words of [["history"], ["sql", "select 1"]])
-    expect((await run(...words)).err).toContain("this is pool main. The vault also has later");
+    expect((await run(...words)).err).toContain("this is pool main. --pool chooses another one: later");
   for (const words of [["jobs"], ["undo", "--at", "1 second ago", "--dry-run"]])
     expect((await run(...words)).err).toContain("name a pool with --pool; it has main, later");
 });

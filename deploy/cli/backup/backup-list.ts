@@ -1,15 +1,14 @@
 /** `hotspare backup list`: for each place and pool, which states can be restored. */
 import type { Command } from "commander";
-import type { Config } from "../../../shared/config/settings/config.ts";
 import { reasonOf, HotspareError } from "../../../shared/errors.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
-import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
+import { withConfig, withExample, withJson, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import type { BackupPlace } from "../../../host/backup/open-place.ts";
 import { spanOf, type BackupSpan } from "./backup-span.ts";
-import { backupPlaceOf, keyOption, withBackup } from "../vault-reader/open-backup.ts";
+import { backupPlaceOf, configIfNeeded, keyOption, withBackup } from "../vault-reader/open-backup.ts";
 
 interface ListOptions extends CommandOptions {
   readonly from?: string;
@@ -29,13 +28,17 @@ export function registerBackupList(group: Command, context: CommandContext): voi
     .description("Shows from when until when each pool can be restored. Exit code 0, or 74 if a place cannot be read.")
     .option("--from <place>", "only this folder, or s3://bucket/prefix")
     .addOption(keyOption());
-  configuredCommand(command, context, run, "hotspare backup list --config hotspare.yaml");
+  withExample(withJson(withConfig(command, context)), "hotspare backup list --config hotspare.yaml").action(() =>
+    run(command.optsWithGlobals(), context),
+  );
 }
 
-async function run(config: Config, { from, key, json }: ListOptions, context: CommandContext): Promise<void> {
-  const places = from === undefined ? config.backup : [backupPlaceOf(config, from, key)];
+async function run(options: ListOptions, context: CommandContext): Promise<void> {
+  const { from, key, json } = options;
+  const config = configIfNeeded(options, context);
+  const places = from === undefined ? (config?.backup ?? []) : [backupPlaceOf(config, from, key)];
   if (places.length === 0)
-    throw new HotspareError("HS_USAGE", { reason: `${config.file} has no backup. docs/backup.md says how to begin` });
+    throw new HotspareError("HS_USAGE", { reason: `${config?.file} has no backup. docs/backup.md says how to begin` });
   const found = await Promise.all(places.map((place) => look(place, context)));
   context.print(json ? JSON.stringify({ places: found }) : found.map(textOf).join("\n\n"));
   const bad = found.filter((place) => place.problem !== null).map((place) => place.to);

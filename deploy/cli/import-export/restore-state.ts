@@ -36,9 +36,12 @@ export interface Restored extends Followed {
   readonly chosen: PastCommit | null;
 }
 
-/** @throws {HotspareError} HS_USAGE, HS_RESTORE_FAILED, HS_TARGET_UNWRITABLE; errors of the vault or the backup */
+/**
+ * @param config `null` only with `from`.
+ * @throws {HotspareError} HS_USAGE, HS_RESTORE_FAILED, HS_TARGET_UNWRITABLE; errors of the vault or the backup
+ */
 export async function restoreState(
-  config: Config,
+  config: Config | null,
   options: StateChoice & { readonly target: TargetOptions },
   context: CommandContext,
 ): Promise<Restored> {
@@ -67,15 +70,17 @@ export async function restoreState(
 
 /** Opens the vault, or the newest line of a backup that reaches back to the wanted state. */
 async function withHistory<T>(
-  config: Config,
+  config: Config | null,
   { from, key, ...options }: StateChoice,
   { clock, random, warn }: CommandContext,
   use: (vault: Vault, pool: PoolId, endsBackup: boolean) => Promise<T>,
 ): Promise<T> {
-  if (from === undefined)
+  if (from === undefined) {
+    if (config === null) throw new Error("only a configuration names the vault");
     return await withVault(config, { ...options, clock }, async ({ vault }) =>
       use(vault, await choosePoolIn(vault, config, options.pool, warn), false),
     );
+  }
   const place = backupPlaceOf(config, from, key);
   return await withBackup(place, { clock, random }, async (backup) => {
     const pool = await choosePoolIn(backup, config, options.pool, warn);

@@ -7,13 +7,20 @@ import type { Command } from "commander";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { isInside } from "../../../shared/vault/mount.ts";
-import { configuredCommand, withPool, type CommandContext, type CommandOptions } from "../terminal/command.ts";
+import {
+  withConfig,
+  withExample,
+  withJson,
+  withPool,
+  type CommandContext,
+  type CommandOptions,
+} from "../terminal/command.ts";
 import { clockDoubts, lsnOption } from "./chosen-commit.ts";
 import { restoreState, type Restored, type StateChoice } from "./restore-state.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { nearbyCommits } from "../vault-reader/nearby-commits.ts";
-import { keyOption } from "../vault-reader/open-backup.ts";
+import { configIfNeeded, keyOption } from "../vault-reader/open-backup.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
 
 /** In an error. With `--json` the command lists all. */
@@ -37,16 +44,25 @@ export function restoreCommand(command: Command, context: CommandContext): void 
     .addOption(keyOption())
     .option("--force", "replace the file if it exists")
     .option("--host <host>", "use this host's mount point of the vault");
-  configuredCommand(withPool(command), context, run, "hotspare restore --to app.db --config hotspare.yaml");
+  withExample(
+    withJson(withConfig(withPool(command), context)),
+    "hotspare restore --to app.db --config hotspare.yaml",
+  ).action(() => run(command.optsWithGlobals(), context));
 }
 
-async function run(config: Config, options: RestoreOptions, context: CommandContext): Promise<void> {
-  const target = { file: options.to, force: options.force === true, vaultPlace: vaultPlace(config, options.host) };
+async function run(options: RestoreOptions, context: CommandContext): Promise<void> {
+  const config = configIfNeeded(options, context);
+  const target = {
+    file: options.to,
+    force: options.force === true,
+    vaultPlace: config && vaultPlace(config, options.host),
+  };
   const file = resolve(options.to);
-  refuseInServer(file, config);
+  if (config !== null) refuseInServer(file, config);
   const restored = await restoreState(config, { ...options, target }, context);
   tell(restored, { file, json: options.json === true }, context);
-  if (restored.chosen !== null && !options.json) await printNearby(restored, config, options, context);
+  if (config !== null && restored.chosen !== null && !options.json)
+    await printNearby(restored, config, options, context);
   const missing = "missing" in restored.written ? restored.written.missing : [];
   if (missing.length > 0) throw new HotspareError("HS_RESTORE_INCOMPLETE", { file, missing: namesOf(missing) });
 }

@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { DatabaseSync, type SQLOutputValue } from "node:sqlite";
 import type { Command } from "commander";
 import { bareSql } from "../../../host/store/sqlite/sql-tokens.ts";
-import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import {
   withConfig,
@@ -18,10 +17,9 @@ import {
   type CommandContext,
   type CommandOptions,
 } from "../terminal/command.ts";
-import { loadConfig } from "../../../shared/config/load-config.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { safeText } from "../terminal/safe-text.ts";
-import { keyOption } from "../vault-reader/open-backup.ts";
+import { configIfNeeded, keyOption } from "../vault-reader/open-backup.ts";
 import { vaultPlace } from "../vault-reader/open-vault.ts";
 import { clockDoubts, lsnOption } from "./chosen-commit.ts";
 import { databaseIn } from "./database-in.ts";
@@ -51,11 +49,11 @@ export function sqlCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(select: string, options: SqlOptions, context: CommandContext): Promise<void> {
-  const config: Config = loadConfig(options.config, context.env);
+  const config = configIfNeeded(options, context);
   const folder = mkdtempSync(join(tmpdir(), "hotspare-sql-"));
   try {
     const file = join(folder, "state");
-    const target = { file, force: false, vaultPlace: vaultPlace(config, options.host) };
+    const target = { file, force: false, vaultPlace: config && vaultPlace(config, options.host) };
     const { chosen } = await restoreState(config, { ...options, target }, context);
     for (const doubt of clockDoubts(chosen)) context.warn(doubt);
     const rows = query(databaseIn(file, options.database), select);

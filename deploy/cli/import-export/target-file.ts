@@ -15,7 +15,8 @@ export interface TargetOptions {
   readonly file: string;
   /** Whether to replace an existing file. */
   readonly force: boolean;
-  readonly vaultPlace: string;
+  /** `null`: no configuration names one. */
+  readonly vaultPlace: string | null;
 }
 
 /** SQLite would apply the log files of an older database to the new one. */
@@ -61,7 +62,7 @@ function lockBeside(target: string, folder: string): () => void {
 function requireFree(target: string, { force, vaultPlace }: TargetOptions): void {
   const parent = statSync(dirname(target), { throwIfNoEntry: false });
   if (!parent?.isDirectory()) throw unwritable(target, "its folder does not exist");
-  if (isInside(nearestExistingFolder(target), nearestExistingFolder(withoutKey(vaultPlace))))
+  if (vaultPlace !== null && isInside(nearestExistingFolder(target), nearestExistingFolder(withoutKey(vaultPlace))))
     throw unwritable(target, "it lies inside the vault");
   const found = statSync(target, { throwIfNoEntry: false });
   if (found?.isDirectory()) throw unwritable(target, "a folder of this name exists already. Name a new one");

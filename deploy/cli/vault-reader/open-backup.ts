@@ -1,8 +1,10 @@
 /** Opens the backups of a cluster for one command. */
+import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { Option } from "commander";
 import type { Clock } from "../../../shared/clock.ts";
+import { loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
@@ -14,15 +16,27 @@ import { openPlace, type BackupPlace } from "../../../host/backup/open-place.ts"
 import { readPlaceMark } from "../../../host/backup/backup-place.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
+import { NEW_CONFIG, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 
 export const keyOption = (): Option =>
   new Option("--key <file>", "the key of an encrypted backup that the configuration does not have");
 
+/**
+ * A backup must be readable when everything else is lost.
+ * @returns `null` if the command reads a backup, and no configuration was named or found.
+ */
+export function configIfNeeded(
+  { config, from }: ConfigOption & { readonly from?: string },
+  { env }: CommandContext,
+): Config | null {
+  return from !== undefined && config === NEW_CONFIG && !existsSync(config) ? null : loadConfig(config, env);
+}
+
 /** Returns the place with the settings of its connection, if the configuration has it. @param key a file that a person has named */
-export function backupPlaceOf({ backup }: Pick<Config, "backup">, from: string, key?: string): BackupPlace {
+export function backupPlaceOf(config: Pick<Config, "backup"> | null, from: string, key?: string): BackupPlace {
   const named = key === undefined ? {} : { key: resolve(key) };
   const written = isBucket(from) ? from.replace(/\/+$/, "") : resolve(from);
-  const known = backup.find(({ to }) => to === written || placeText(to) === written);
+  const known = config?.backup.find(({ to }) => to === written || placeText(to) === written);
   if (known !== undefined) return { ...known, ...named };
   const to = isBucket(written) ? formatBucketUrl({ ...parseBucketUrl(written), pollMs: DEFAULT_POLL_MS }) : written;
   return { to, key: null, ...named };

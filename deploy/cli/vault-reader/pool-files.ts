@@ -31,8 +31,12 @@ export async function listPoolFiles(vault: Vault, pool: PoolId): Promise<PoolFil
  * Returns the pools in the vault, or the requested one.
  * @throws {HotspareError} HS_USAGE if that one is neither in the vault nor in the configuration.
  */
-export async function choosePools(vault: Vault, config: Config, name: string | undefined): Promise<readonly PoolId[]> {
-  const configured = config.pools.map(({ id }) => id);
+export async function choosePools(
+  vault: Vault,
+  config: Config | null,
+  name: string | undefined,
+): Promise<readonly PoolId[]> {
+  const configured = config?.pools.map(({ id }) => id) ?? [];
   const known = [...new Set([...configured, ...(await listPools(vault))])].toSorted();
   if (name === undefined) return known;
   const found = known.find((id) => id === name);
@@ -47,15 +51,15 @@ export async function choosePools(vault: Vault, config: Config, name: string | u
  */
 export async function choosePoolIn(
   vault: Vault,
-  config: Config,
+  config: Config | null,
   name: string | undefined,
   warn: (text: string) => void,
 ): Promise<PoolId> {
   const found = await choosePools(vault, config, name);
-  const pools = name === undefined && config.pools.length === 1 ? config.pools : found.map((id) => ({ id }));
-  const pool = choosePool({ file: config.file, pools }, name);
+  const pools = name === undefined && config?.pools.length === 1 ? config.pools : found.map((id) => ({ id }));
+  const pool = choosePool({ file: config?.file ?? "the backup", pools }, name);
   const others = found.filter((id) => id !== pool);
-  if (others.length > 0) warn(`this is pool ${pool}. The vault also has ${others.join(", ")}: choose with --pool`);
+  if (others.length > 0) warn(`this is pool ${pool}. --pool chooses another one: ${others.join(", ")}`);
   return pool;
 }
 
