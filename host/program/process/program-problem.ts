@@ -185,8 +185,8 @@ export function processesBelow(pid: number): readonly number[] {
   return found;
 }
 
-/** Whether the kernel makes up what is there. */
-export const isOfKernel = (path: string): boolean => /^\/(dev|proc|sys)(\/|$)/.test(path);
+/** Whether the kernel makes up what is there. The files in /dev/shm are those of programs. */
+export const isOfKernel = (path: string): boolean => /^\/(dev(?!\/shm\/)|proc|sys)(\/|$)/.test(path);
 
 /**
  * Never opens a database that this host may have open: whichever thread closes a file releases all locks of the process on it. The program

@@ -102,12 +102,9 @@ test.each(["server.log", "server.pid", "cluster/vault/1", "cluster/data/host-a/b
 );
 
 test("a server whose working folder is that of the system makes nobody read what the kernel shows there", () => {
-  expect(["/proc/kmsg", "/proc", "/sys/kernel", "/dev/null", "/procedures/shop.db"].filter(isOfKernel)).toEqual([
-    "/proc/kmsg",
-    "/proc",
-    "/sys/kernel",
-    "/dev/null",
-  ]);
+  expect(
+    ["/proc/kmsg", "/proc", "/sys/kernel", "/dev/null", "/procedures/shop.db", "/dev/shm/shop.db"].filter(isOfKernel),
+  ).toEqual(["/proc/kmsg", "/proc", "/sys/kernel", "/dev/null"]);
   expect(isDatabase("/proc/kmsg")).toBe(false);
 });
 
