@@ -12,7 +12,7 @@ import {
 import { exportEntry, soleHostOf } from "../../shared/formats/revisions/pool-decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { entryOf } from "../../shared/wire/pool-entry.ts";
-import { brokenProgram, hopelessStart, longStart } from "../../shared/wire/program-report.ts";
+import { brokenProgram, hopelessStart, likelyStart, longStart } from "../../shared/wire/program-report.ts";
 import { releaseName, releaseOf } from "../../shared/wire/release-name.ts";
 import type { HostReport, PoolReport } from "../../shared/wire/reports.ts";
 import { EXPIRED, hasExpired } from "../../shared/wire/eligibility.ts";
@@ -134,12 +134,16 @@ function poolView(seen: SeenPool, heard: Heard) {
     ...seen,
     state: entering === null ? (problem?.state ?? (broken === null ? state : "failing")) : "taking-over",
     slot: own?.slot ?? null,
-    standbys: standbys.map(({ host, slot, lagMs, entriesMs }) => ({
-      host,
-      slot,
-      lagMs,
-      ...(entriesMs !== undefined && { entriesMs }),
-    })),
+    standbys: standbys.map(({ host, slot, lagMs, entriesMs, program }) => {
+      const start = program?.state === "answers" ? null : likelyStart(own?.program ?? null, host);
+      return {
+        host,
+        slot,
+        lagMs,
+        ...(entriesMs !== undefined && { entriesMs }),
+        ...(start !== null && { startMs: start.ms }),
+      };
+    }),
     trouble: entering ?? problem?.trouble ?? (broken === null ? null : `${primary}: ${broken}`),
     ...OF_PRIMARY.from(own),
     exported: exportEntry(decided, id),

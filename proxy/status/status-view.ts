@@ -30,6 +30,8 @@ const PoolStatus = Type.Object({
       slot: Type.Number(),
       lagMs: Type.Number(),
       entriesMs: Type.Optional(Type.Number()),
+      /** How long the program of the pool would probably take to start there; absent: it runs, or nobody knows. */
+      startMs: Type.Optional(Type.Number()),
     }),
   ),
   parked: Type.Number(),

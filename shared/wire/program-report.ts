@@ -33,6 +33,10 @@ export const ProgramReport = Type.Object({
 });
 export type ProgramReport = Static<typeof ProgramReport>;
 
+/** The last start on that host, or else the longest on any. `null`: nobody has measured one. */
+export const likelyStart = (primary: ProgramReport | null, host: string): ProgramStart | null =>
+  primary?.starts?.find((start) => start.host === host) ?? primary?.starts?.[0] ?? null;
+
 /**
  * Ranks hosts that could take a pool over: clients wait least where the program answers already, then where it starts. Equal
  * for pools whose program starts at the takeover, and for hosts of older versions, which do not say.

@@ -1,7 +1,7 @@
 /** Predicts how long clients wait for the program of a pool after a takeover, from its earlier starts. Pure. */
 import type { PoolConfig } from "../../../shared/config/settings/config.ts";
 import type { NodeId } from "../../../shared/ids.ts";
-import { slowStart, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { likelyStart, slowStart, type ProgramReport } from "../../../shared/wire/program-report.ts";
 import type { PausePhase } from "./pause-forecast.ts";
 
 export interface ProgramForecast {
@@ -24,9 +24,8 @@ export function forecastProgram(
   if (run === null) return { start: null, remarks: [] };
   if (next?.state === "answers")
     return { start: { what: "start of the program", ms: 0, from: `it runs already on ${successor}` }, remarks: [] };
-  const { starts = [] } = report ?? {};
-  const known = starts.find(({ host }) => host === successor) ?? starts[0];
-  if (report === null || known === undefined)
+  const known = likelyStart(report, successor);
+  if (report === null || known === null)
     return { start: null, remarks: ["clients also wait for the start of its program, and nobody knows how long"] };
   const slow = slowStart({ ...report, starts: [known] }, park.waitMs);
   return {

@@ -99,12 +99,15 @@ function nextText(pools: readonly PoolStatus[]): string {
 
 /** A standby that has caught up is this far behind at most, also in a bucket with the default `poll`. */
 const CAUGHT_UP_MS = 5000;
+const QUICK_START_MS = 1000;
 
 /** By the slowest pool. */
 function whenText(pools: readonly PoolStatus[]): string {
   const next = pools.flatMap((pool) => pool.standbys.filter(({ host }) => host === pool.next));
   const entriesMs = Math.max(0, ...next.map((standby) => standby.entriesMs ?? 0));
   if (entriesMs > 0) return `after about ${spanText(entriesMs)} for new schema entries`;
+  const startMs = Math.max(0, ...next.map((standby) => standby.startMs ?? 0));
+  if (startMs > QUICK_START_MS) return `after about ${spanText(startMs)} for the start of the server`;
   return next.some(({ lagMs }) => lagMs > CAUGHT_UP_MS)
     ? "after catching up with the journal"
     : "within about a second";

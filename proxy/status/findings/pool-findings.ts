@@ -130,11 +130,18 @@ export function unserved(
     ...(isVaultOld ? [NEWEST_VAULT] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
     ...hostsBack(hosts, around),
+    ...waiting
+      .filter(({ alone = null }) => alone !== null)
+      .slice(0, 1)
+      .map(failoverBack),
     ...(hosts.some((host) => !isSilent(host) && host.reason === "rejected") ? [SAME_SECRET] : []),
     step("See why no host takes over.", "It names what each one lacks.", "hotspare doctor"),
   );
   return [{ ...finding, lines: waiting.map((pool) => unservedLine(pool, hosts)) }];
 }
+
+const failoverBack = ({ id, alone }: PoolStatus): Step =>
+  step(`Or give ${id} its failover back.`, `Only ${alone?.host} may serve it now.`, `hotspare pool add ${id}`);
 
 const SAME_SECRET = step(
   "Check the secret and the clock of this machine.",
@@ -155,15 +162,20 @@ const endMaintenance = ([first]: readonly PoolStatus[]): readonly Step[] => [
 ];
 
 function unservedLine(pool: PoolStatus, hosts: readonly HostStatus[]): FindingLine {
-  const { id, state, awaits = null } = pool;
+  const { id, state, awaits = null, alone = null } = pool;
   const text = `pool ${id} is not served: its state is ${state}`;
   const onlyAt = onlyAtText(pool);
   if (onlyAt !== null) {
     const advice = "copy the right configuration to all machines; hotspare config diff shows what differs";
     return lastingError(SUBJECT, `${text}: ${onlyAt}`, advice, { follows: [[trouble.configuration]] });
   }
+  const ofAllHosts = [trouble.network, trouble.behind(id), trouble.vault];
+  if (alone !== null) {
+    const advice = `let ${alone.host} serve again, or run hotspare pool add ${id}, so that another host may take over`;
+    return passingError(SUBJECT, `${text}: only ${alone.host} may serve it`, advice, { follows: [ofAllHosts] });
+  }
   if (awaits !== null) return awaitingLine(pool, awaits, hosts);
-  const causes = [trouble.network, trouble.behind(id), trouble.vault, ...unwritablePrimary(pool), trouble.heirless(id)];
+  const causes = [...ofAllHosts, ...unwritablePrimary(pool), trouble.heirless(id)];
   const advice = `run hotspare failover --pool ${id} --dry-run to see which host could serve it; see docs/monitoring.md, No primary`;
   return passingError(SUBJECT, text, advice, { follows: [[...causes, trouble.maintenance]] });
 }

@@ -47,6 +47,8 @@ describe("the status page begins with", () => {
     };
     expect(detail({})).toContain("within about a second");
     expect(detail({ entriesMs: 24_000 })).toContain("after about 24 s for new schema entries");
+    expect(detail({ startMs: 200 })).toContain("within about a second");
+    expect(detail({ startMs: 8000 })).toContain("after about 8 s for the start of the server");
     expect(detail({ lagMs: 60_000 })).toContain("after catching up with the journal");
   });
 
@@ -59,6 +61,15 @@ describe("the status page begins with", () => {
     const hosts = status.hosts.map((host) => (host.id === C ? { ...host, health, alarms } : host));
     const [finding] = findings({ ...status, hosts });
     expect([finding?.headline, finding?.steps[0]?.order]).toEqual([headline, "Make room on host-c."]);
+  });
+
+  test("the way back to a failover, if the only host of a pool is gone", () => {
+    const status = statusOf(followed());
+    const alone = { host: "host-a", by: "an operator", reason: "", atMs: 0 };
+    const pools = status.pools.map((pool) => ({ ...pool, state: "waiting", primary: null, alone }));
+    const [finding] = findings({ ...status, pools });
+    expect(finding?.steps.map(({ command }) => command)).toContain("hotspare pool add main");
+    expect(finding?.lines?.[0]?.mend).toContain("hotspare pool add main");
   });
 
   test("room for a full vault, and a warning not to take it from the vault", () => {

@@ -93,6 +93,20 @@ test("a pool stays failing during another start of a program that has failed on 
   expect(shown()).toMatchObject({ state: "failing", trouble: expect.stringContaining("nosuch") });
 });
 
+test("the status expects a start of the program at each standby at which it does not run yet", () => {
+  const world = new World().atWork();
+  const program: ProgramReport = { state: "answers", starts: [{ host: A, ms: 8000 }] };
+  const known = primary(A, 1);
+  world.after(100).heard(A, { ...known, pools: known.pools.map((pool) => ({ ...pool, program })) });
+  world.after(10).heard(B, report(B));
+  world.after(10).heard(C, report(C, { program: { state: "answers" } }));
+  const standbys = statusOf(world, RULES)(world.nowMs).pools[0]?.standbys ?? [];
+  expect(standbys.map(({ host, startMs }) => [host, startMs])).toEqual([
+    [B, 8000],
+    [C, undefined],
+  ]);
+});
+
 test("the status says that a program still starts, although its pool counts as served", () => {
   const world = new World().atWork();
   const program = { state: "starts", forMs: 12_000 } as const;
