@@ -93,7 +93,7 @@ const KEY = /^(?:whsec_)?([A-Za-z0-9+/]+={0,2})$/;
  * Standard Webhooks: `whsec_` and base64, separated by white space. Errors never contain the text. @throws {Error} with
  * the reason
  */
-async function readWebhookKeys(source: SecretSource, env: Env): Promise<readonly Buffer[]> {
+export async function readWebhookKeys(source: SecretSource, env: Env): Promise<readonly Buffer[]> {
   const name = "file" in source ? source.file : `the environment variable ${source.env}`;
   try {
     return parseWebhookKeys("file" in source ? await readOwnAgain(source.file) : (env[source.env] ?? ""));

@@ -6,7 +6,7 @@ import { formatAddress } from "../../../shared/net/address.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
-import { oddCopy, writesOf } from "../diagnose/findings/odd-copy.ts";
+import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/odd-copy.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { safeText } from "../terminal/safe-text.ts";
 
@@ -55,8 +55,7 @@ async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: Com
 }
 
 /** The file of such a node is the same. It runs with the former one until it restarts. */
-const hasFile = ({ differences, pendingRestart }: NodeCopy): boolean =>
-  differences.length > 0 && differences.every(({ key }) => pendingRestart.some((waiting) => key.startsWith(waiting)));
+const hasFile = (node: NodeCopy): boolean => node.differences.length > 0 && onlyWaits(node);
 
 const namesOf = (nodes: readonly NodeCopy[]): string => nodes.map(({ node }) => node).join(", ");
 

@@ -89,7 +89,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     disks,
     machine,
     keys: keyFacts(config),
-    missingHooks: config.hosts.some(({ id }) => own.has(id)) ? missingHooks(config, context.env["PATH"]) : [],
+    missingHooks: config.hosts.some(({ id }) => own.has(id)) ? await missingHooks(config, context.env["PATH"]) : [],
     differences,
   };
 }

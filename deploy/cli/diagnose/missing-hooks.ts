@@ -1,22 +1,38 @@
-/** Finds hooks whose program this machine lacks. A host would notice that only at a takeover, and tell only its log. */
+/** Finds hooks whose program or key this machine lacks. A host would notice that only at a takeover, and tell only its log. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import type { Config } from "../../../shared/config/settings/config.ts";
-import { isDenied } from "../../../shared/errors.ts";
+import type { Config, SecretSource } from "../../../shared/config/settings/config.ts";
+import { isDenied, reasonOf } from "../../../shared/errors.ts";
+import { readWebhookKeys } from "../../../host/hooks/call-hook.ts";
 import { PROGRAM_FOLDERS } from "../takeover/address-program.ts";
 import type { MissingHook } from "./findings/facts.ts";
 
 const EXECUTABLE = 0o111;
 
 /** @param path the variable PATH of this user. A host may have it, or that of systemd. */
-export function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""): readonly MissingHook[] {
+export async function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""): Promise<readonly MissingHook[]> {
   const folders = [...path.split(":").filter(Boolean), ...PROGRAM_FOLDERS];
-  return hooks.flatMap(({ name, action }) => {
-    if (action.type !== "command") return [];
+  const found = hooks.map(async ({ name, action }): Promise<readonly MissingHook[]> => {
+    if (action.type === "webhook") {
+      const keyProblem = await keyProblemOf(action.secret);
+      return keyProblem === null ? [] : [{ name, keyProblem }];
+    }
     const [program] = action.command;
     const files = program.includes("/") ? [program] : folders.map((folder) => join(folder, program));
     return files.some(mayRun) ? [] : [{ name, program }];
   });
+  return (await Promise.all(found)).flat();
+}
+
+/** The hosts may have other variables than this user, and other rights. */
+async function keyProblemOf(secret: SecretSource): Promise<string | null> {
+  if (!("file" in secret)) return null;
+  try {
+    await readWebhookKeys(secret, {});
+    return null;
+  } catch (error) {
+    return error instanceof Error && isDenied(error.cause) ? null : reasonOf(error);
+  }
 }
 
 function mayRun(file: string): boolean {

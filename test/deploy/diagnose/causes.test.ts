@@ -188,7 +188,12 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
   ],
   ...["its text was changed after it ran", "it ran as number 2"].map((reason): (typeof rows)[number] => [
     `a standby has changed a schema entry that has run: ${reason}`,
-    { hosts: [primary, { ...standby, report: report({}, { unfit: `Cannot apply the schema entry b: ${reason}` }) }] },
+    {
+      hosts: [
+        primary,
+        { ...standby, report: report({ version: "0.3.0" }, { unfit: `Cannot apply the schema entry b: ${reason}` }) },
+      ],
+    },
     /^pool main: host-b cannot take over: Cannot apply the schema entry b: it/,
     /^give that entry the text and the place with which it ran, and restart only/,
   ]),
@@ -292,6 +297,15 @@ test.each(["UNIQUE constraint failed", "its text was changed after it ran"])(
     expect(findings.find(({ text }) => text.includes(reason))?.mend).toContain("its `replaces`");
   },
 );
+
+test.each([
+  ["0.1.0", /^if the entry has `replaces`, upgrade/],
+  ["0.3.0", /^give that entry the text/],
+])("the cure for a changed entry at a host of version %s", (version, cure) => {
+  const unfit = "Cannot apply the schema entry b: its text was changed after it ran";
+  const findings = diagnose(facts({ hosts: [primary, { ...standby, report: report({ version }, { unfit }) }] }));
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(cure);
+});
 
 test.each([
   ["pools[three]", false],

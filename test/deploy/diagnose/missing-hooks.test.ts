@@ -10,16 +10,30 @@ import { facts } from "./example-facts.ts";
 
 const folder = temporaryFolder();
 
-test("the doctor names a hook until its program is there and executable", () => {
-  const hooks = "hooks: [{ on: primary, command: [sh] }, { on: primary, command: [./tell.sh] }]";
+async function namedOf(hooks: string): Promise<readonly string[]> {
   const config = parseConfigText(`${localClusterText(DEFAULT_PORTS)}${hooks}`, join(folder, "hotspare.yaml"), {});
-  const named = (): readonly string[] =>
-    configurationFindings(facts({ missingHooks: missingHooks(config) })).flatMap(
-      ({ text }) => /^hooks\[\d\]/.exec(text) ?? [],
-    );
-  expect(named()).toEqual(["hooks[1]"]);
+  return configurationFindings(facts({ missingHooks: await missingHooks(config) })).flatMap(
+    ({ text }) => /^hooks\[\d\]/.exec(text) ?? [],
+  );
+}
+
+test("the doctor names a hook until its program is there and executable", async () => {
+  const hooks = "hooks: [{ on: primary, command: [sh] }, { on: primary, command: [./tell.sh] }]";
+  expect(await namedOf(hooks)).toEqual(["hooks[1]"]);
   writeFileSync(join(folder, "tell.sh"), "#!/bin/sh\n");
-  expect(named()).toEqual(["hooks[1]"]);
+  expect(await namedOf(hooks)).toEqual(["hooks[1]"]);
   chmodSync(join(folder, "tell.sh"), 0o755);
-  expect(named()).toEqual([]);
+  expect(await namedOf(hooks)).toEqual([]);
+});
+
+test("the doctor names a hook until its file has a key that only the owner may read", async () => {
+  const hooks = 'hooks: [{ on: primary, url: "https://hooks.example.org/", secret: { file: hook.key } }]';
+  const file = join(folder, "hook.key");
+  expect(await namedOf(hooks)).toEqual(["hooks[0]"]);
+  writeFileSync(file, "secret\n", { mode: 0o600 });
+  expect(await namedOf(hooks)).toEqual(["hooks[0]"]);
+  writeFileSync(file, `whsec_${Buffer.alloc(32, 7).toString("base64")}\n`);
+  expect(await namedOf(hooks)).toEqual([]);
+  chmodSync(file, 0o644);
+  expect(await namedOf(hooks)).toEqual(["hooks[0]"]);
 });

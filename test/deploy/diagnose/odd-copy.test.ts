@@ -77,7 +77,12 @@ test.each(rows)("%s", (_, copies, writes, reason, mend) => {
   expect(oddCopy(HERE, copies, new Map(Object.entries(writes)))).toEqual({ reason, mend });
 });
 
-test("no copy is odd if a node only waits for its restart", () => {
-  const waiting = other([FASTER], "a").map((copy) => ({ ...copy, pendingRestart: ["health.interval"] }));
-  expect(oddCopy(HERE, [...same("b"), ...waiting], new Map())).toBeNull();
+test.each([
+  ["health.interval", "health.interval", false],
+  ["backup[0].to", "backup", false],
+  ["routes[0]", "routes", false],
+  ["health.intervalOfAnother", "health.interval", true],
+])("a node differs in %s, and waits for its restart because of %s. Its copy is odd: %s", (key, path, isOdd) => {
+  const waiting = other([{ ...FASTER, key }], "a").map((copy) => ({ ...copy, pendingRestart: [path] }));
+  expect(oddCopy(HERE, [...same("b"), ...waiting], new Map()) !== null).toBe(isOdd);
 });

@@ -39,12 +39,18 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
 }
 
 const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
-  missingHooks.map(({ name, program }) =>
-    warning(
-      SUBJECT,
-      `${name} would fail on this machine: ${program} is missing, or not executable`,
-      "install the program here and make it executable, or correct the command of the hook",
-    ),
+  missingHooks.map((hook) =>
+    "keyProblem" in hook
+      ? warning(
+          SUBJECT,
+          `${hook.name} would fail on this machine: it ${hook.keyProblem}`,
+          "correct that file, which only the user of the hosts may read; see docs/hooks.md. No host needs a restart",
+        )
+      : warning(
+          SUBJECT,
+          `${hook.name} would fail on this machine: ${hook.program} is missing, or not executable`,
+          "install the program here and make it executable, or correct the command of the hook",
+        ),
   );
 
 /** The shipped units give nodes no right to write their file. */

@@ -146,10 +146,7 @@ export interface OutgoingPorts {
   readonly reserved: readonly (readonly [first: number, last: number])[];
 }
 
-export interface MissingHook {
-  readonly name: string;
-  readonly program: string;
-}
+export type MissingHook = { readonly name: string } & ({ readonly program: string } | { readonly keyProblem: string });
 
 export interface DoctorFacts {
   readonly config: Config;

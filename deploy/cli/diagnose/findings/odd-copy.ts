@@ -95,8 +95,11 @@ export function writesOf(reports: readonly Pick<HostReport, "pools">[]): Map<str
 }
 
 /** Whether the node has the same file, and needs at most a restart to run with it. */
-const onlyWaits = ({ differences, pendingRestart }: RunningCopy): boolean =>
-  (differences ?? []).every(({ key }) => pendingRestart.some((path) => key === path || key.startsWith(`${path}.`)));
+export const onlyWaits = ({ differences, pendingRestart }: Omit<RunningCopy, "hash">): boolean =>
+  (differences ?? []).every(({ key }) => pendingRestart.some((path) => isBelow(key, path)));
+
+const isBelow = (key: string, path: string): boolean =>
+  key.startsWith(path) && /^([.[]|$)/.test(key.slice(path.length));
 
 /** Returns the pools that only the other copy has, and those that only the file here has. */
 function poolsOf({ differences }: RunningCopy): {

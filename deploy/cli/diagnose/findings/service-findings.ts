@@ -175,7 +175,7 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
     return warning(
       SUBJECT,
       `pool ${pool}: ${host} cannot take over: ${unfit}`,
-      cureOf(unfit ?? "", pool, facts),
+      `${upgradeFirst(host, unfit ?? "", facts)}${cureOf(unfit ?? "", pool, facts)}`,
       links,
     );
   const primary = reportedPools(facts).find((one) => one.pool === pool && one.serving);
@@ -196,6 +196,8 @@ const PAUSED = /^it waits for up to [\d.]+ s, because it could not open the pool
 
 const FENCED = /^fenced: /;
 
+const TEXT_CHANGED = /its text was changed after it ran/;
+
 const RESTORE_ENTRY =
   "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end";
 
@@ -215,7 +217,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
     mend: "make that much room in the vault; the host then goes on by itself. Until then keep a host with the old application",
   },
   {
-    unfit: /its text was changed after it ran/,
+    unfit: TEXT_CHANGED,
     mend: RESTORE_ENTRY,
     shared:
       "add the text with which that entry ran here to its `replaces`, and restart the hosts that are named here. Other pools of this application may have run the new text, so keep that. This pool does not run it: put the change into a new entry at the end, too. See docs/upgrade.md, Several pools with one application",
@@ -245,6 +247,14 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
 const FORMER_APP =
   "start one host with the application from before that entry: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
+
+/** To such a host a correct entry with `replaces` looks changed. */
+function upgradeFirst(host: string, unfit: string, { hosts }: DoctorFacts): string {
+  const isOld = hosts.some((one) => one.host.id === host && one.report?.version.startsWith("0.1.0") === true);
+  return isOld && TEXT_CHANGED.test(unfit)
+    ? "if the entry has `replaces`, upgrade Hotspare on that host, because 0.1.0 does not know it. Otherwise "
+    : "";
+}
 
 function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const { pools } = facts.config;
