@@ -1,5 +1,5 @@
 /** `hotspare up` as real processes: the first minute of a new user, and a clean end. */
-import { spawn, spawnSync, type ChildProcess } from "node:child_process";
+import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -7,10 +7,10 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
-import { hasProgramBelow } from "../../cluster/process-tree.ts";
 import { until } from "../../until.ts";
 import { hotspare, type Shown } from "../console.ts";
 import { MAIN } from "../../program.ts";
+import { Up } from "./up-process.ts";
 
 let base: string;
 let port: number;
@@ -25,71 +25,10 @@ afterEach(async () => {
   rmSync(base, { recursive: true, force: true });
 });
 
-/** One `hotspare up --json` and its output. */
-class Up {
-  readonly folder = join(base, "data");
-  readonly config = join(this.folder, "hotspare.yaml");
-  readonly #child: ChildProcess;
-  readonly #exited: Promise<number | null>;
-  out = "";
-  err = "";
-
-  constructor(...args: readonly string[]) {
-    this.#child = spawn(process.execPath, [MAIN, "up", "--json", "--folder", this.folder, ...args], {
-      stdio: ["ignore", "pipe", "pipe"],
-      env: { ...process.env, NODE_ENV: "production" },
-    });
-    this.#child.stdout?.on("data", (chunk) => (this.out += String(chunk)));
-    this.#child.stderr?.on("data", (chunk) => (this.err += String(chunk)));
-    this.#exited = new Promise((resolve) => this.#child.once("close", (code) => resolve(code)));
-    started.push(this);
-  }
-
-  events(): readonly { readonly event: string; readonly text?: string; readonly node?: string }[] {
-    return this.out
-      .split("\n")
-      .slice(0, -1)
-      .map((line) => JSON.parse(line) as { event: string });
-  }
-
-  says(pattern: RegExp): boolean {
-    return this.events().some(({ text }) => text !== undefined && pattern.test(text));
-  }
-
-  async ready(): Promise<void> {
-    await until(() => this.out.includes('"event":"ready"') || this.#ended(), { everyMs: 50 });
-    expect(this.err).toBe("");
-    expect(this.out).toContain('"event":"ready"');
-  }
-
-  signal(signal: NodeJS.Signals): void {
-    this.#child.kill(signal);
-  }
-
-  exit(): Promise<number | null> {
-    return this.#exited;
-  }
-
-  /** Returns the pids of its nodes, by id; finds them by their folder, which no other process uses. */
-  pids(): ReadonlyMap<string, number> {
-    const { stdout } = spawnSync("ps", ["-eo", "pid=,args="], { encoding: "utf8" });
-    const nodes = stdout.split("\n").flatMap((line) => {
-      const match = /^\s*(\d+)\s.* (?:host|proxy) --id (\S+) --config (\S+)$/.exec(line);
-      return match?.[3] === this.config ? [[match[2], Number(match[1])] as [string, number]] : [];
-    });
-    return new Map(nodes);
-  }
-
-  async end(): Promise<void> {
-    if (!this.#ended()) this.#child.kill("SIGKILL");
-    await this.#exited;
-    for (const pid of this.pids().values()) process.kill(pid, "SIGKILL");
-    await until(() => this.pids().size === 0 && !hasProgramBelow(base));
-  }
-
-  #ended(): boolean {
-    return this.#child.exitCode !== null || this.#child.signalCode !== null;
-  }
+function startUp(...args: readonly string[]): Up {
+  const up = new Up(base, args);
+  started.push(up);
+  return up;
 }
 
 /** Returns the output of a command that runs as a separate process. */
@@ -140,7 +79,7 @@ function isFree(at: number): Promise<boolean> {
 }
 
 test("up serves, brings a killed primary back as a standby, loses nothing, stops in order, finds its data, leaves nothing", async () => {
-  const up = new Up("--port", String(port), "--load");
+  const up = startUp("--port", String(port), "--load");
   await up.ready();
   expect(up.says(/write to the vault|is down: it refuses/)).toBe(false);
   expect(up.pids().size).toBe(5);
@@ -167,7 +106,7 @@ test("up serves, brings a killed primary back as a standby, loses nothing, stops
   expect(up.says(/not handed over|a message was rejected/)).toBe(false);
   expect(await isFree(port)).toBe(true);
 
-  const again = new Up("--port", "1");
+  const again = startUp("--port", "1");
   await again.ready();
   expect(again.says(/--port 1 is ignored/)).toBe(true);
   // The last primary starts first, because any other host would wait for an order.
@@ -193,7 +132,7 @@ test("up --app runs an application of one's own, in a project as `npm init` make
     `import type { App } from "hotspare";
 export default (async (app) => { app.get("/hello", async () => ({ hello: "world" })); }) satisfies App;`,
   );
-  const up = new Up("--port", String(port), "--app", app);
+  const up = startUp("--port", String(port), "--app", app);
   await up.ready();
   expect(await read("/hello")).toEqual({ hello: "world" });
 
@@ -210,7 +149,7 @@ test("up --watch starts changed code without a failed request, and names the lin
   const write = (answer: string): void =>
     writeFileSync(app, `export default async (app) => {\n  app.get("/", async () => ${answer});\n};\n`);
   write('"one"');
-  const up = new Up("--port", String(port), "--app", app, "--watch");
+  const up = startUp("--port", String(port), "--app", app, "--watch");
   await up.ready();
   const answers = new Set<string>();
   const answersWith = async (text: string): Promise<void> =>
@@ -236,7 +175,7 @@ test("up --watch starts changed code without a failed request, and names the lin
   await answersWith("four");
   expect(answers).toEqual(new Set(["200 one", "200 two", "200 four"]));
 
-  const second = new Up();
+  const second = startUp();
   expect(await second.exit()).toBe(69);
   expect(JSON.parse(second.err)).toMatchObject({
     error: {
@@ -255,7 +194,7 @@ test("up --watch leaves the old code serving if the new schema has an error", as
       `export const schema = ${JSON.stringify(schema)};\nexport default async (app) => void app.get("/", async () => "${answer}");\n`,
     );
   write("one", entry);
-  const up = new Up("--port", String(port), "--app", app, "--watch");
+  const up = startUp("--port", String(port), "--app", app, "--watch");
   await up.ready();
   const mistakes = [
     [{ ...entry, sql: "create table t (id integer primary key, name text)" }],
@@ -276,7 +215,7 @@ test("up --watch starts the changed code as soon as a mistake in the configurati
   const write = (answer: string): void =>
     writeFileSync(app, `export default async (app) => void app.get("/", async () => "${answer}");\n`);
   write("one");
-  const up = new Up("--port", String(port), "--app", app, "--watch");
+  const up = startUp("--port", String(port), "--app", app, "--watch");
   await up.ready();
   const file = join(up.folder, "hotspare.yaml");
   const good = readFileSync(file, "utf8");
@@ -293,7 +232,7 @@ test.each([
 ])("up ends when somebody deletes %s, and says where the data is", async (_, expected) => {
   const data = join(base, "notes");
   const server = join(import.meta.dirname, "../../../examples/notes/server.js");
-  const up = new Up("--port", String(port), "--run", `'${process.execPath}' '${server}'`, "--data", data);
+  const up = startUp("--port", String(port), "--run", `'${process.execPath}' '${server}'`, "--data", data);
   await up.ready();
   expect((await fetch(url("/"), { method: "POST", body: "a note" })).status).toBe(201);
   rmSync(up.folder, { recursive: true, force: true });
@@ -310,10 +249,10 @@ test.each([
 test("a new server gets the data folder that is not there yet, and a second up at the same time starts nothing", async () => {
   const server = join(import.meta.dirname, "..", "..", "..", "examples", "notes", "server.js");
   const words = ["--port", String(port), "--run", `exec node ${server}`, "--data", join(base, "notes")];
-  const up = new Up(...words);
+  const up = startUp(...words);
   await until(() => up.says(/^starting host-a/));
   // Its hosts have not locked their folders yet.
-  const second = new Up(...words);
+  const second = startUp(...words);
   expect([await second.exit(), second.err]).toEqual([
     69,
     expect.stringMatching(/already runs the cluster of|runs already/),
@@ -383,7 +322,7 @@ describe("hotspare up does not begin", () => {
     const file = await cluster();
     // Of a folder that has just changed a host would believe that files are still being copied there.
     writeFileSync(file, `${readFileSync(file, "utf8")}pools:\n  - { id: main, app: /usr/none.ts }\n`);
-    const run = new Up();
+    const run = startUp();
     expect(await run.exit()).toBe(78);
     expect(JSON.parse(run.err)).toMatchObject({
       error: { code: "HS_NODE_ENDED", details: { node: expect.stringMatching(/^host-/) } },
