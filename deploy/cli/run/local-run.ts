@@ -212,12 +212,17 @@ class LocalRun {
       const isServed = pools.every((pool) => isAsWanted(pool) && this.#hasServer(pool));
       if (isServed) servedMs = Math.min(servedMs, this.#clock.monotonicMs());
       const isAlone = this.#config.hosts.length === 1 || this.#clock.monotonicMs() - servedMs > STANDBY_MS;
-      if (isServed && (isAlone || pools.every(isKept))) return;
+      if (isServed && (isAlone || pools.every(isKept))) return pools.forEach((pool) => this.#noteExport(pool));
       const late = this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
       if (late && !told) this.#report.note(`not served after ${PATIENCE_MS / 1000} s. Check the logs in ${this.#logs}`);
       told = late;
       await sleep(this.#clock, POLL_MS, signal).catch(() => undefined);
     }
+  }
+
+  #noteExport({ id, exported = null }: PoolStatus): void {
+    if (exported !== null)
+      this.#report.note(`pool ${id} is exported, so no host serves it until you run hotspare pool attach ${id}`);
   }
 
   /** A host serves a pool a moment before it says anything of the pool's server. */

@@ -124,6 +124,16 @@ test("up serves, brings a killed primary back as a standby, loses nothing, stops
   expect(await isFree(port)).toBe(true);
 });
 
+test("up says how an exported pool is served again", async () => {
+  const up = startUp("--port", String(port));
+  await up.ready();
+  await output("pool", "export", "main", "--reason", "a try", "--yes", "--config", up.config);
+  await up.end();
+  const again = startUp();
+  await again.ready();
+  expect([up, again].map((one) => one.says(/pool main is exported.*hotspare pool attach main/))).toEqual([false, true]);
+});
+
 test("up --app runs an application of one's own, in a project as `npm init` makes it, and its nodes read their configuration again by SIGHUP", async () => {
   writeFileSync(join(base, "package.json"), '{ "type": "commonjs" }');
   const app = join(base, "app.ts");
