@@ -151,6 +151,7 @@ function violationOf(source: SourceFile, sql: string, { type, name, table }: Def
       type === "table" || type === "view" ? [] : source.definitions().filter((other) => other.name === table);
     // The check of the table itself reports the table's problems.
     if (base) database.exec(base.sql);
+    if (type === "trigger") addOtherTables(database, source, { sql, table });
     database.exec(sql);
     const violations = findViolations(new SqliteConnection(database));
     return violations.find((found) => found.type === type && found.name === name)?.reason ?? null;
@@ -158,6 +159,19 @@ function violationOf(source: SourceFile, sql: string, { type, name, table }: Def
     return `it cannot be created by itself: ${reasonOf(error)}`;
   } finally {
     database.close();
+  }
+}
+
+/** A trigger that writes a virtual table has more rules, for which the store compiles it. */
+function addOtherTables(database: DatabaseSync, source: SourceFile, trigger: Pick<Definition, "sql" | "table">): void {
+  const others = definitionsOf(source, [trigger.table]).filter(({ type }) => type === "table" || type === "view");
+  if (!others.some((other) => isVirtual(other) && foldName(trigger.sql).includes(foldName(other.name)))) return;
+  for (const { sql } of others) {
+    try {
+      database.exec(sql);
+    } catch {
+      // The check of that table reports it.
+    }
   }
 }
 
@@ -169,7 +183,8 @@ function suggestTable(source: SourceFile, definition: Definition): string | null
     .replaceAll(/\s+on\s+conflict\s+(?:rollback|replace|ignore)\b/gi, "");
   const sql = getsNumber(source, definition.name)
     ? withRowid(key.length === 0 ? plain : withUniqueKey(plain), columns)
-    : withStrictKey(plain, key) + indexOfKey(source, definition);
+    : withStrictKey(plain, key, (column) => missingType(source, definition.name, column)) +
+      indexOfKey(source, definition);
   return sql !== null && violationOf(source, sql, definition) === null ? sql : null;
 }
 
@@ -239,15 +254,30 @@ function withRowid(sql: string, columns: readonly { readonly name: string }[]): 
   return name === undefined ? null : sql.replace("(", `(${name} integer primary key autoincrement, `);
 }
 
-function withStrictKey(sql: string, key: readonly string[]): string {
+/** Returns the type for a column of a key that has none, if all its values have the same one. Otherwise an empty text. */
+function missingType({ database }: SourceFile, table: string, column: string): string {
+  const declared = database.prepare("select type from pragma_table_xinfo(?) where name = ?").get(table, column);
+  if (declared?.["type"] !== "") return "";
+  const types = database
+    .prepare(`select distinct typeof(${quoteName(column)}) as type from ${quoteName(table)} limit 2`)
+    .all();
+  const [only] = types.length === 1 ? types.map(({ type }) => String(type)) : [];
+  // SQLite would number the rows of an `integer` key, which it did not in the file.
+  return { integer: " int", text: " text", real: " real" }[only ?? ""] ?? "";
+}
+
+function withStrictKey(sql: string, key: readonly string[], typeOf: (column: string) => string): string {
   const open = sql.indexOf("(");
   const parts = partsOf(sql.slice(open + 1));
   const fixed = parts.map((part) => {
-    if (key.some((name) => isColumn(part, name))) return strictColumn(part);
+    const column = key.find((name) => isColumn(part, name));
+    if (column !== undefined) return strictColumn(part.replace(COLUMN_NAME, `$&${typeOf(column)}`));
     return /^\s*(?:constraint\s+\S+\s+)?primary\s+key\b/i.test(part) ? withoutCollation(part) : part;
   });
   return `${sql.slice(0, open + 1)}${fixed.join(",")}`;
 }
+
+const COLUMN_NAME = /^\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+)/;
 
 const withoutCollation = (part: string): string => part.replaceAll(/\s+collate\s+["`[]?\w+["`\]]?/gi, "");
 

@@ -72,3 +72,26 @@ it("import names the entries that change rows which the file replaces, and no tr
   const { code, err } = await importFile("shop.db");
   expect([code, err.split("\n")]).toEqual([0, [expect.stringContaining("entry cents changes rows of item")]]);
 });
+
+it.each([
+  ["'a'", "code text not null primary key"],
+  ["7", "code int not null primary key"],
+])("import suggests a type for a key without one that has the value %s", async (value, column) => {
+  makeFile(pool.path("bare.db"), `create table item (code primary key, price); insert into item values (${value}, 2)`);
+  expect((await importFile("bare.db", "--schema")).out).toContain(column);
+  makeApp(pool.path("app.mjs"), [{ id: "item", sql: `create table item (${column}, price)` }]);
+  expect((await importFile("bare.db")).code).toBe(0);
+});
+
+it("import --schema names a trigger that may not fill a full-text table as it does", async () => {
+  makeFile(
+    pool.path("search.db"),
+    `create table note (id integer primary key, text);
+     create virtual table found using fts5(text);
+     create trigger good after delete on note begin delete from found where rowid = old.id; end;
+     create trigger bad after insert on note begin insert into found (rowid, text) select id, text from note where id = new.id; end`,
+  );
+  const { out } = await importFile("search.db", "--schema");
+  expect(out).toContain("trigger bad: it fills a full-text table or R-Tree from a query");
+  expect(out).not.toContain("trigger good:");
+});
