@@ -3,6 +3,7 @@
  * answers with an event that has the effect's call number, or cannot fail. Any other exception is a broken invariant
  * and ends the node.
  */
+import { APPLIES_JOURNAL } from "../../shared/wire/work.ts";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { restAfterListingMs } from "../core/policy/poll-intervals.ts";
 import { assert, HotspareError, isHotspareError, isUndurable, reasonOf } from "../../shared/errors.ts";
@@ -100,7 +101,7 @@ export class ReplicaEffects {
     const sinceMs = phase.type === "taking-over" ? phase.takeover.timings.confirmedMs : undefined;
     if (sinceMs === undefined) return this.#schemaWork.current;
     const goesOn = this.#options.clock.monotonicMs() - Math.max(sinceMs, this.#appliedMs) < STALLED_MS;
-    return this.#schemaWork.current ?? { what: "applies the journal", sinceMs, goesOn };
+    return this.#schemaWork.current ?? { what: APPLIES_JOURNAL, sinceMs, goesOn };
   }
 
   /** Why nobody knows yet whether the new schema entries suit the rows of the state; `null`: it is known. */

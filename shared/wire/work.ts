@@ -9,6 +9,9 @@ export const Work = Type.Object({
 });
 export type Work = Static<typeof Work>;
 
+/** The only work that another host may have done already. */
+export const APPLIES_JOURNAL = "applies the journal";
+
 /** `runs schema entry orders for 40 s` */
 export const workText = ({ what, forMs }: Work): string => `${what} for ${Math.round(forMs / 1000)} s`;
 
@@ -21,7 +24,7 @@ interface Entering {
   readonly work?: Work | undefined;
 }
 
-/** What a host does that takes long before it serves; `null`: none does. Every other host would begin that anew. */
+/** What a host does that takes long before it serves; `null`: none does. */
 export function enteringText(hosts: readonly Entering[]): string | null {
   for (const { host, role, work } of hosts)
     if (role === "taking-over" && work !== undefined) return `${host} ${workText(work)}`;

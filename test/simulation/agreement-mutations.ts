@@ -133,8 +133,8 @@ export const AGREEMENT_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: "proxy/core/failover/primary-opinion.ts",
-        find: "(reportsWork(owner, view) || verdict.sinceMs < fenceSinceMs)",
-        replace: "reportsWork(owner, view)",
+        find: "(workOf(owner, view) !== null || verdict.sinceMs < fenceSinceMs)",
+        replace: "workOf(owner, view) !== null",
       },
       {
         file: "proxy/core/failover/primary-opinion.ts",

@@ -9,7 +9,7 @@
 import type { NodeId } from "../../../shared/ids.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
 import { countVotes, type Quorum } from "./quorum.ts";
-import { candidates, hasProgramFailed, isHostQuarantined, type CandidateRules } from "./candidates.ts";
+import { candidates, hasProgramFailed, isHostQuarantined, type CandidateRules, type Candidates } from "./candidates.ts";
 import { takeoverOrderedByPeer, votersOf, type PeerOpinions } from "./peer-opinions.ts";
 import type { HostHealth } from "../health/host-health.ts";
 import { judgePrimary, serves, type Hosts, type PrimaryOpinion } from "./primary-opinion.ts";
@@ -60,7 +60,9 @@ export function decideFailover(before: PoolView, inputs: FailoverInputs): Failov
   if (inputs.isExported) return decided(withoutTakeover(before), "exported", Number.POSITIVE_INFINITY);
   const seen = updateHung(before, inputs.hosts, inputs.nowMs, inputs.settings);
   const view = updatePeerOrder(endOrder(updateIdle(seen, inputs), inputs), inputs);
-  const opinion = judgePrimary(view, inputs.hosts, inputs.nowMs, inputs.settings);
+  const opinion = judgePrimary(view, inputs.hosts, inputs.nowMs, inputs.settings, (host) =>
+    isOvertaken(host, view, inputs),
+  );
   switch (opinion.type) {
     case "serving":
       return decided(
@@ -265,13 +267,25 @@ const isBetter = (health: HostHealth, { pool, fence, incident }: PoolView): bool
   health.host !== fence?.owner &&
   (incident?.cause !== "clock" || (!isHostQuarantined(health) && !hasProgramFailed(health, pool)));
 
-function orderBest(view: PoolView, quorum: Quorum, inputs: FailoverInputs): FailoverDecision {
+function candidatesAmong(others: readonly HostHealth[], view: PoolView, inputs: FailoverInputs): Candidates {
   const { hosts, nowMs, rules, settings, offline, load } = inputs;
-  const others = [...hosts.values()].filter((health) => view.opinion === "lost" || isBetter(health, view));
   const excluded = view.failedCandidates
     .filter(({ host, bootId }) => hosts.get(host)?.report?.body.bootId === bootId)
     .map(({ host }) => host);
-  const { ranked, withoutVault, stableMs } = candidates(others, { ...rules, excluded, offline, load }, nowMs, settings);
+  return candidates(others, { ...rules, excluded, offline, load }, nowMs, settings);
+}
+
+/** A host that is far behind gets an order if no other one can take it. Clients need not wait for it once another one can. */
+function isOvertaken(slow: HostHealth, view: PoolView, inputs: FailoverInputs): boolean {
+  const [best] = candidatesAmong([...inputs.hosts.values()], view, inputs).ranked;
+  const [next, own] = [best, slow].map((health) => health?.report && poolReportOf(health.report.body, view.pool));
+  return next?.role === "standby" && next.lagMs <= inputs.settings.maxLagMs && next.slot > (own?.slot ?? 0);
+}
+
+function orderBest(view: PoolView, quorum: Quorum, inputs: FailoverInputs): FailoverDecision {
+  const { hosts, nowMs, settings } = inputs;
+  const others = [...hosts.values()].filter((health) => view.opinion === "lost" || isBetter(health, view));
+  const { ranked, withoutVault, stableMs } = candidatesAmong(others, view, inputs);
   const named = namedSuccessor(view, hosts);
   const best = ranked.find(({ host }) => host === named) ?? ranked[0];
   if (best?.report === undefined || best.report === null) {

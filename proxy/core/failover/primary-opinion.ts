@@ -10,6 +10,7 @@ import { dampingDelayMs } from "./flap-damping.ts";
 import type { HostHealth, Verdict } from "../health/host-health.ts";
 import { isTooBusyToWrite } from "../../../shared/wire/eligibility.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
+import { APPLIES_JOURNAL } from "../../../shared/wire/work.ts";
 import { isDownFor } from "./pool-hang.ts";
 import { poolReportOf, type PoolView } from "./pool-view.ts";
 import type { FailoverSettings } from "../health/timing.ts";
@@ -26,7 +27,18 @@ export type PrimaryOpinion =
 type DownHost = HostHealth & { readonly verdict: Extract<Verdict, { type: "down" }> };
 type LostPrimary = Extract<PrimaryOpinion, { type: "lost" }>;
 
-export function judgePrimary(view: PoolView, hosts: Hosts, nowMs: number, settings: FailoverSettings): PrimaryOpinion {
+/** @param isOvertaken returns whether the host that would be ordered next has caught up, and is ahead of this one. */
+export function judgePrimary(
+  view: PoolView,
+  hosts: Hosts,
+  nowMs: number,
+  settings: FailoverSettings,
+  isOvertaken: (host: HostHealth) => boolean = () => false,
+): PrimaryOpinion {
+  const isServed = view.claim !== null && serves(view, hosts) && !isDownFor(view, view.claim.host, hosts);
+  const isAwaited = (host: HostHealth): boolean =>
+    worksToServe(host, view, hosts, settings) && !(workOf(host, view) === APPLIES_JOURNAL && isOvertaken(host));
+  if (!isServed && [...hosts.values()].some(isAwaited)) return { type: "wait", untilMs: Number.POSITIVE_INFINITY };
   const opinion = judge(view, hosts, nowMs, settings);
   const isSoft = opinion.type === "sick" || (opinion.type === "lost" && !opinion.isHard);
   if (!isSoft || view.order !== null) return opinion;
@@ -45,9 +57,6 @@ export function serves({ claim, fence, pool }: PoolView, hosts: Hosts): boolean 
 
 function judge(view: PoolView, hosts: Hosts, nowMs: number, settings: FailoverSettings): PrimaryOpinion {
   const { fence } = view;
-  const isServed = view.claim !== null && serves(view, hosts) && !isDownFor(view, view.claim.host, hosts);
-  if (!isServed && [...hosts.values()].some((host) => worksToServe(host, view, hosts, settings)))
-    return { type: "wait", untilMs: Number.POSITIVE_INFINITY };
   if (fence === null)
     return lostWhenOverdue(view.fenceSinceMs, nowMs, settings, { cause: "no primary yet", isHard: true });
   const owner = hosts.get(fence.owner as NodeId);
@@ -70,12 +79,12 @@ function judge(view: PoolView, hosts: Hosts, nowMs: number, settings: FailoverSe
 function worksToServe(health: HostHealth, view: PoolView, hosts: Hosts, { storageMs }: FailoverSettings): boolean {
   const { host, report } = health;
   if (report === null || isDownFor(view, host, hosts) || report.body.probe.ageMs >= storageMs) return false;
-  return reportsWork(health, view);
+  return workOf(health, view) !== null;
 }
 
-function reportsWork({ report }: HostHealth, { pool }: PoolView): boolean {
+function workOf({ report }: HostHealth, { pool }: PoolView): string | null {
   const entry = report === null ? null : poolReportOf(report.body, pool);
-  return entry?.role === "taking-over" && entry.work !== undefined;
+  return entry?.role === "taking-over" ? (entry.work?.what ?? null) : null;
 }
 
 /**
@@ -91,7 +100,7 @@ function judgeDown(view: PoolView, owner: DownHost, nowMs: number, settings: Fai
   const { verdict, control, data, troubleSinceMs } = owner;
   const cause = verdict.reason;
   const isHard = cause === "refused";
-  if (!isHard && (reportsWork(owner, view) || verdict.sinceMs < fenceSinceMs))
+  if (!isHard && (workOf(owner, view) !== null || verdict.sinceMs < fenceSinceMs))
     return lostWhenOverdue(Math.max(verdict.sinceMs, fenceSinceMs), nowMs, settings, { cause, isHard });
   if (control.answeredMs === null || data.answeredMs === null)
     return lostWhenOverdue(fenceSinceMs, nowMs, settings, { cause, isHard });

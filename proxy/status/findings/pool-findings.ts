@@ -209,7 +209,7 @@ export function takingOver({ pools, proxies, maintenance = null }: JudgedView): 
   const advice =
     impatient.length > 0 && maintenance === null
       ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`
-      : "wait: it serves when that is done. Every other host would have to begin it anew";
+      : "wait: it serves when that is done. The proxies replace it only by a host that has less to do";
   const lines = moving.map(({ id, trouble: what = null }) =>
     passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice),
   );

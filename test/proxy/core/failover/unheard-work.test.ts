@@ -56,3 +56,34 @@ it("a host that has written its fence while it seemed dead gets the time of a ta
   expect(silentFor(4500, world).take()).toEqual([]);
   expect(silentFor(5000, world).take()).toEqual(["host-c deposes 2"]);
 });
+
+/** Returns the orders while the host applies the journal for that long, beside a standby with this lag. */
+function ordersWhileApplying(world: World, ms: number, lagMs: number, slot = 10): readonly string[] {
+  const work = { what: "applies the journal", forMs: 0 };
+  for (let at = 0; at < ms; at += 250)
+    world
+      .after(250)
+      .heard(B, report(B, { role: "taking-over", takingOver: true, fence: fence(B, 2), lagMs: 1e6, slot, work }))
+      .heard(C, report(C, { fence: fence(B, 2), lagMs, slot: 9000 }));
+  return world.take();
+}
+
+it("a host that applies a long journal keeps the pool until another host has caught up", () => {
+  const world = entering([]);
+  expect(world.take()).toEqual(["host-b deposes 1"]);
+  expect(ordersWhileApplying(world, 60_000, 1e6)).toEqual([]);
+  expect(ordersWhileApplying(world, 1000, 0)).toEqual(["host-c deposes 2"]);
+});
+
+it("a host that applies the journal has the time of a takeover beside a host that has caught up", () => {
+  const world = entering([]);
+  world.take();
+  expect(ordersWhileApplying(world, 4500, 0)).toEqual([]);
+  expect(ordersWhileApplying(world, 1500, 0)).toEqual(["host-c deposes 2"]);
+});
+
+it("a host that has applied as much as the others keeps the pool while it opens it", () => {
+  const world = entering([]);
+  world.take();
+  expect(ordersWhileApplying(world, 9000, 0, 9000)).toEqual([]);
+});
