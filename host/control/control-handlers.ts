@@ -2,6 +2,7 @@
  * Connects a host with its control listener: passes messages to pools and operations, and logs what the listener
  * reports.
  */
+import { placeText } from "../../shared/vault/place-text.ts";
 import { configurationAnswer } from "../../shared/live-config/configuration-answer.ts";
 import type { ConfigStatus } from "../../shared/live-config/config-status.ts";
 import type { Config, HostConfig } from "../../shared/config/settings/config.ts";
@@ -53,6 +54,7 @@ export function startHostControl(
     vaultId: config.vault.id,
     ...vaultMarkOf(config.vault),
     version: programVersion(),
+    backupPlaces: config.backup.map(({ to }) => placeText(to)),
     files: { configuration: config.file, secret: config.secret, vaultKey: config.vault.key },
     clock,
     handlers: handlersOf(targets),

@@ -47,6 +47,7 @@ export interface HostIdentity {
   readonly bootId: BootId;
   readonly vaultId: VaultId | null;
   readonly version: string;
+  readonly backupPlaces?: string[];
 }
 
 /** Settings of the control thread that the configuration may change while it runs. */

@@ -50,6 +50,8 @@ export interface ControlOptions {
   /** Where the cluster has its vault, if that is in a bucket. */
   readonly vault?: VaultMark;
   readonly version: string;
+  /** The places of the backups with which the host has started. */
+  readonly backupPlaces?: readonly string[];
   readonly files: JoinBundleFiles;
   /** Initial settings. */
   readonly settings: ControlSettings;
@@ -129,9 +131,15 @@ export async function startControl(options: ControlOptions, tls: TlsIdentity | n
 }
 
 function threadData(options: ControlOptions, keys: KeyRing, tick: BigInt64Array): Omit<ControlThreadData, "tls"> {
-  const { host, cluster, bootId, vaultId, vault, version, settings, files } = options;
+  const { host, cluster, bootId, vaultId, vault, version, backupPlaces = [], settings, files } = options;
   return {
-    identity: { host: host.id, bootId, vaultId, version },
+    identity: {
+      host: host.id,
+      bootId,
+      vaultId,
+      version,
+      ...(backupPlaces.length > 0 && { backupPlaces: [...backupPlaces] }),
+    },
     settings,
     cluster,
     vault,

@@ -10,7 +10,7 @@ import { spanText } from "../../shared/runtime/output/time-text.ts";
 export function backupStatus(
   configured: readonly BackupConfig[],
   pools: readonly PoolId[],
-  reports: readonly Partial<Pick<HostReport, "backups" | "host">>[],
+  reports: readonly Partial<Pick<HostReport, "backups" | "backupPlaces" | "host">>[],
 ): BackupStatus[] {
   const reported = reports.flatMap(({ host = "a host", backups = [] }) =>
     backups.map((one) => (one.problem === null ? one : { ...one, problem: `${host}: ${one.problem}` })),
@@ -19,11 +19,12 @@ export function backupStatus(
     const to = placeText(place);
     const unknown = (wanted ?? []).filter((pool) => !pools.includes(pool));
     const none = { to, ageMs: null, problem: "the cluster has no such pool, or it is exported", isLate: true };
+    const isForgotten = reports.length > 0 && !reports.some(({ backupPlaces }) => backupPlaces?.includes(to));
     return pools
       .filter((pool) => wanted === null || wanted.includes(pool))
       .map((pool): BackupStatus => {
         // For a moment two hosts may copy a pool. The newest copy counts.
-        const [newest = { pool, to, ageMs: null, problem: null }] = reported
+        const [newest = { pool, to, ageMs: null, problem: isForgotten ? NO_HOST : null }] = reported
           .filter((one) => one.pool === pool && one.to === to)
           .toSorted((one, other) => (one.ageMs ?? Infinity) - (other.ageMs ?? Infinity));
         const isOld = newest.ageMs !== null && newest.ageMs > oldestBackupMs(everyMs);
@@ -33,9 +34,11 @@ export function backupStatus(
   });
 }
 
-const NOT_YET = "no host reports a copy yet; one begins within some 20 s, unless the hosts need a restart";
+const NOT_YET = "no host reports a copy yet; one begins within some 20 s";
+const NO_HOST = "none of the hosts that answer has started with this entry, so nothing is copied";
 
 export function backupText({ pool, to, ageMs, problem, proof }: BackupStatus): string {
+  if (problem === NO_HOST) return `backup of pool ${pool} in ${to}: ${problem}`;
   const age =
     ageMs === null
       ? problem === null
@@ -56,6 +59,11 @@ export const LOST_FENCE_CURE =
   "the pool is served, but neither cleaned nor backed up. Copy its state now with hotspare restore --to, and soon give it a new id; see docs/troubleshooting.md, When the vault is older than the hosts";
 
 const CURES: readonly (readonly [problem: string, cure: (pool: string) => string])[] = [
+  [
+    NO_HOST,
+    () =>
+      "write the entry into hotspare.yaml on all machines, and restart the hosts one after the other. hotspare config diff shows who lacks it; a host of 0.1.0 makes no backups",
+  ],
   [
     "cannot be decrypted with the keys",
     () =>

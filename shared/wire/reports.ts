@@ -126,6 +126,8 @@ export const HostReport = Type.Object({
   lostPools: Type.Optional(Type.Array(Id, { maxItems: 32 })),
   /** Backups that the host makes; absent: none. */
   backups: Type.Optional(Type.Array(BackupReport, { maxItems: 1024 })),
+  /** The places of the entries of `backup` with which the host runs; absent: none, or an older host, which makes no backups. */
+  backupPlaces: Type.Optional(Type.Array(Text, { maxItems: 1024 })),
   /** Ids of the accepted keys; the host signs with the first. */
   keys: Type.Optional(KeyIds),
   /** Number of the newest revision that the host has read. */

@@ -192,6 +192,24 @@ test("the doctor's advice for a backup that somebody has emptied leads to a new 
   expect(await nodes.output("doctor", "--json")).not.toContain(advice);
 });
 
+test("the doctor warns while only a host without the entry runs, and its advice leads to a backup", async () => {
+  const { nodes } = await backedUpCluster();
+  const PATIENTLY = { everyMs: 500 };
+  const right = readFileSync(nodes.config, "utf8");
+  for (const host of nodes.hosts.keys()) await nodes.signal(host, "SIGTERM");
+  writeFileSync(nodes.config, right.replace(/^backup:.*$/m, ""));
+  nodes.start("host-a");
+  await until(async () => (await nodes.report("host-a"))?.role !== undefined);
+  writeFileSync(nodes.config, right);
+  const advice = "write the entry into hotspare.yaml on all machines, and restart the hosts";
+  await until(async () => (await nodes.output("doctor", "--json")).includes(advice), PATIENTLY);
+
+  await nodes.signal("host-a", "SIGTERM");
+  nodes.start("host-a");
+  await until(async () => (await nodes.output("status")).includes("copy: complete until"), PATIENTLY);
+  expect(await nodes.output("doctor", "--json")).not.toContain(advice);
+});
+
 test("backup adopt refuses the folder in which the original runs its server, and creates nothing", async () => {
   const server = join(import.meta.dirname, "../../examples/notes/server.js");
   const extra = `pools: [{ id: main, run: "exec node ${server}", data: "${served}" }]\nbackup: [{ to: "${backups}", every: 1s }]`;
