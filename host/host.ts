@@ -76,13 +76,13 @@ export interface RunningHost {
   readonly id: NodeId;
   /** Addresses on which it listens, with the actual ports where the configuration says 0. */
   readonly addresses: { readonly listen: Address; readonly control: Address };
+  /** Logs that it listens. A script may answer that line with a signal, so the process must handle signals by then. */
+  announce(): void;
   /** Pools that run on the main thread now. */
   readonly pools: readonly Replica[];
   /** Uses another configuration from now on. Settings that need a restart must be unchanged. */
   configure(status: ConfigStatus): void;
-  /**
-   * Hands over the pools that it serves, lets requests finish for a bounded time, and closes everything. Idempotent.
-   */
+  /** Hands over the pools that it serves, lets requests finish for a bounded time, and closes everything. Idempotent. */
   stop(): Promise<void>;
 }
 
@@ -175,13 +175,12 @@ class HostStart {
         isNeeded: () => !main.replicas.some(({ serving }) => serving),
       }),
     );
-    log.info(
-      { listen, control: control.address, vault: placeLabel(this.#vaultPlace), reads: capabilities.autoReads },
-      "the host listens",
-    );
+    const where = { listen, control: control.address };
+    const told = { ...where, vault: placeLabel(this.#vaultPlace), reads: capabilities.autoReads };
     return {
       id: this.#own.id,
-      addresses: { listen, control: control.address },
+      addresses: where,
+      announce: () => log.info(told, "the host listens"),
       get pools() {
         return main.replicas;
       },

@@ -25,9 +25,11 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   const status = (): string =>
     host.pools.map((pool) => `${pool.id}: ${pool.report(systemClock.monotonicMs()).role}`).join(", ");
   const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
+  const stopSignal = nextStopSignal();
+  host.announce();
   manager.ready();
   onReloadSignal(reload);
-  const signal = await nextStopSignal();
+  const signal = await stopSignal;
   log.info({ signal }, "the host stops");
   void nextStopSignal().then(killSelf);
   await Promise.all([manager.stopping(), stop()]);

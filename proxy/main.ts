@@ -155,9 +155,6 @@ export async function runProxy(
       new MessageServer({ self: id, cluster, secret, clock: systemClock, ...vaultMarkOf(config.vault), ...parts }),
   });
   growV8YoungGeneration();
-  const { listen, admin } = proxy.addresses;
-  const where = { listen: formatAddress(listen), admin: formatAddress(admin) };
-  log.info({ event: "listening", ...where, pid: process.pid }, "the proxy listens");
   const drills = new DrillTimer({ clock: systemClock, log, make: makeDrill, onEnd: proxy.publish });
   drills.configure(config.drills);
   const reloader = new ConfigReloader({
@@ -206,6 +203,9 @@ export async function runProxy(
     void successor.start();
   });
   onReloadSignal(() => reloader.reload());
+  // Only now: a script may answer this line with a signal at once.
+  const where = { listen: formatAddress(proxy.addresses.listen), admin: formatAddress(proxy.addresses.admin) };
+  log.info({ event: "listening", ...where, pid: process.pid }, "the proxy listens");
   if (predecessor === null) manager.ready();
   else if (await manager.readyInPlace()) await predecessor.dismiss();
   else throw new HotspareError("HS_INTERNAL", { what: "systemd was not told of the new process" });

@@ -19,5 +19,6 @@ export async function serveHost(app: LoadedApp, options: HostServeOptions): Prom
   const id = parseNodeId(options.host);
   const config = loadConfig(resolve(options.config), process.env);
   const { host, stop } = await startHostProcess({ config, id, log: await processLog(id), app });
+  host.announce();
   return { address: formatAddress(host.addresses.listen), close: stop };
 }

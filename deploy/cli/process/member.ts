@@ -64,7 +64,7 @@ async function runMember({ config: file, id }: MemberOptions, context: CommandCo
     // After a failure of the disk nobody knows what is durable. Another disk in its place is no failure.
     die: (error) => (isHotspareError(error) ? process.exit(error.exit) : killSelf()),
   });
-  const stop = await starting.catch((error: unknown) => {
+  const { announce, stop } = await starting.catch((error: unknown) => {
     throw dataFailure(error, own.folder);
   });
   const unwatch = [
@@ -72,8 +72,10 @@ async function runMember({ config: file, id }: MemberOptions, context: CommandCo
     watchNetworks(networks, { control: own.address }),
   ];
   const manager = new SystemdNotifier({ env, pid: process.pid, clock, log, status: () => "keeps the vault" });
+  const stopSignal = nextStopSignal();
+  announce();
   manager.ready();
-  const signal = await nextStopSignal();
+  const signal = await stopSignal;
   log.info({ signal }, "the vault's member stops");
   void nextStopSignal().then(killSelf);
   await Promise.all([manager.stopping(), stop(), ...unwatch.map((end) => end())]);

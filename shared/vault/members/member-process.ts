@@ -23,12 +23,18 @@ export interface MemberProcessOptions extends Omit<MemberServerOptions, "cluster
   readonly sockets: Sockets;
 }
 
+interface RunningMember {
+  /** Logs that it listens. A script may answer that line with a signal, so the process must handle signals by then. */
+  readonly announce: () => void;
+  readonly stop: () => Promise<void>;
+}
+
 const FOLDER_MODE = 0o700;
 const LOOK_MS = 1000;
 const EXCHANGED = "the vault's member ends, and continues with the folder that is there now";
 
-/** @throws {HotspareError} HS_PORT_TAKEN; a system error. @returns a function that stops it. */
-export async function startMember(options: MemberProcessOptions): Promise<() => Promise<void>> {
+/** @throws {HotspareError} HS_PORT_TAKEN; a system error. */
+export async function startMember(options: MemberProcessOptions): Promise<RunningMember> {
   const { id, place, listen, sockets, clock, random, log } = options;
   const member = await openMember(options);
   const die = (thrown: unknown): void => {
@@ -50,13 +56,13 @@ export async function startMember(options: MemberProcessOptions): Promise<() => 
   const following = others.map((other) => followMember(other, copying).catch(die));
   const looking = lookAtFolder(member, clock, stopping.signal).catch(die);
   const votes = member.configuration?.disks.some(({ disk }) => disk === member.disk) ?? false;
-  log.info({ address, disk: member.disk, votes }, "the vault's member listens");
-  return async () => {
+  const stop = async (): Promise<void> => {
     stopping.abort();
     for (const other of others) other.close();
     await Promise.all([server.stop(), looking, ...following]);
     member.close();
   };
+  return { announce: () => log.info({ address, disk: member.disk, votes }, "the vault's member listens"), stop };
 }
 
 /** Each request looks whether the folder is still in its place. A member that has none must notice it, too. */

@@ -68,7 +68,7 @@ export class LocalMembers {
     const files = { public: null, admin: null, control: this.place.tls, data: null };
     const network = { tls: files, under: systemSockets, clock: systemClock, log: silentLog };
     const { sockets } = await Networks.open(["control"], network);
-    const stop = await startMember({
+    const { stop } = await startMember({
       ...OPTIONS,
       id,
       place: this.place,
