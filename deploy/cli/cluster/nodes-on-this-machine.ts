@@ -3,10 +3,10 @@
  * no other, because it means a different machine everywhere.
  */
 import { lookup } from "node:dns/promises";
-import { networkInterfaces } from "node:os";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { isLoopback, isWildcard } from "../../../shared/net/address.ts";
+import { ownAddresses } from "../../../shared/net/this-machine.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 
 export interface Machine {
@@ -20,7 +20,7 @@ export interface Machine {
 const RESOLVE_MS = 1000;
 
 export const thisMachine = (clock: Clock): Machine => ({
-  addresses: new Set(Object.values(networkInterfaces()).flatMap((some = []) => some.map(({ address }) => address))),
+  addresses: ownAddresses(),
   resolve: (name) => withTimeout(addressesOf(name), [], { clock, timeoutMs: RESOLVE_MS }),
 });
 

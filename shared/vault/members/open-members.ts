@@ -1,10 +1,10 @@
 /** Connects to the members of a vault, with the secret and the certificates that are valid at that moment. */
-import { networkInterfaces } from "node:os";
 import type { Clock } from "../../clock.ts";
 import { readSecretAgain, readSecret } from "../../config/read-secret.ts";
 import { textInUse } from "../../tls/text-in-use.ts";
 import { isLoopback } from "../../net/address.ts";
 import { systemSockets, type Sockets } from "../../net/sockets.ts";
+import { ownAddresses } from "../../net/this-machine.ts";
 import type { Random } from "../../random.ts";
 import { KeyRing } from "../../signature/key-ring.ts";
 import { TlsIdentity } from "../../tls/tls-identity.ts";
@@ -26,7 +26,7 @@ export const openMembersVault = (place: string, options: OpenOptions): MembersVa
 /** The member of this machine comes first. */
 export function connectMembers(place: MembersPlace, options: OpenOptions): readonly MemberLink[] {
   const { cluster, members } = place;
-  const own = new Set(Object.values(networkInterfaces()).flatMap((each) => each?.map(({ address }) => address) ?? []));
+  const own = ownAddresses();
   const isHere = (host: string): boolean => isLoopback(host) || own.has(host);
   return members
     .toSorted((one, other) => Number(isHere(other.address.host)) - Number(isHere(one.address.host)))
