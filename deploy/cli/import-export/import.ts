@@ -14,6 +14,7 @@ import type { LoadedApp } from "../../../host/app/app.ts";
 import { entriesFor, type SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { foldName, withoutComments } from "../../../host/store/sqlite/sql-tokens.ts";
 import { lockDataFolder, type Unlock } from "../../../host/platform/data-lock.ts";
+import type { Clock } from "../../../shared/clock.ts";
 import { currentConfigIfKnown } from "../cluster/current-config.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
@@ -28,6 +29,7 @@ import {
   type PoolOption,
 } from "../terminal/command.ts";
 import { findHost } from "../cluster/find-host.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
 import { leftOutTables } from "./match-tables.ts";
 import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
@@ -58,7 +60,7 @@ export function importCommand(command: Command, context: CommandContext): void {
       "Imports an existing SQLite file as the state of a pool without history. Reads the file and never changes it. Tries everything locally before it publishes anything.",
     )
     .argument("<file>", "the SQLite file")
-    .option("--host <host>", "the host that imports; it must not run (default: the first host that the pool prefers)")
+    .option("--host <host>", "the host that imports; it must not run (default: the host of this machine)")
     .option("--app <app>", "application with the schema (default: the pool's)")
     .option("--without <table>", "leave out this table of the file; repeatable", gather)
     .option("--schema", "only show what must change, and print the schema for an application that uses this file")
@@ -91,7 +93,7 @@ async function run(file: string, options: ImportOptions, context: CommandContext
     if (unknown !== null) throw source.refusal(unknown);
     problems = findProblems(source, without);
     if (!options.json && source.caution !== null) context.warn(source.caution);
-    const host = findHost(config, options.host ?? pool.preferred[0] ?? "");
+    const host = findHost(config, options.host ?? (await hostHere(config, pool, context.clock)));
     const app = await loadApp(appName(options.app ?? pool.app), dirname(config.file));
     await importInto({ config, pool, host, app }, source, { ...options, without }, context);
   } catch (error) {
@@ -105,6 +107,13 @@ async function run(file: string, options: ImportOptions, context: CommandContext
   } finally {
     source.close();
   }
+}
+
+/** Chooses as the pool prefers among the hosts of this machine, or among all if none seems to be here. */
+async function hostHere(config: Config, { preferred }: PoolConfig, clock: Clock): Promise<string> {
+  const here = await nodesOnThisMachine(config, thisMachine(clock));
+  const hosts = [...preferred, ...config.hosts.map(({ id }) => id)];
+  return hosts.find((id) => here.has(id)) ?? hosts[0] ?? "";
 }
 
 /** @throws {HotspareError} HS_DATA_LOCKED with what to do, because the other process is usually the host. */

@@ -1,5 +1,5 @@
 /** What `hotspare import` tells people beside its result. */
-import { writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { nextStep } from "../../../deploy/cli/import-export/import.ts";
@@ -46,6 +46,14 @@ it("import takes a table of --without in any case, and names an unknown one befo
 it("import sends people to systemd on an installed machine", () => {
   expect(nextStep(INSTALLED, "host-a")).toContain("systemctl start hotspare-host@host-a");
   expect(nextStep("/shop/hotspare.yaml", "host-a")).toContain("hotspare up --folder /shop ");
+});
+
+it("import on the second machine imports as the host of that machine", async () => {
+  const elsewhere = readFileSync(pool.file, "utf8").replaceAll(/127\.0\.0\.1(?=:710[01])/g, "192.0.2.1");
+  writeFileSync(pool.file, elsewhere.replaceAll(/127\.0\.0\.1(?=:712[01])/g, "192.0.2.3"));
+  const { out, err } = await importFile("source.db", "--without", "f");
+  expect([out, err]).toEqual([expect.stringContaining("Next: run hotspare host --id host-b "), ""]);
+  expect(existsSync(pool.path("data/host-a"))).toBe(false);
 });
 
 it("import suggests an integer for a key of the type SERIAL, and says how its rows get one", async () => {
