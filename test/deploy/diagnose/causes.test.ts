@@ -333,3 +333,13 @@ test("a certificate that has expired only by a clock that is years ahead stands 
   expect(errors.filter(({ cause }) => cause === null)).toMatchObject([{ subject: "clocks" }]);
   expect(errors.find(({ text }) => text.includes(reason))).toMatchObject({ stays: false });
 });
+
+test("a worker that ends only because of the clock of its machine stands below that clock", () => {
+  const rejected = "created 1798412130000 is outside the time window; the receiver's clock says 1798404930000";
+  const workerProblem = `the worker jobs.mjs ends again and again: HotspareError: Invalid signature: ${rejected}`;
+  const clock = { offsetMs: 7_200_000, errorMs: 1 };
+  const ahead = { ...standby, clock, report: report({ host: standby.host.id }, { workerProblem }) };
+  const errors = diagnose(facts({ hosts: [primary, ahead] })).filter(({ level }) => level === "error");
+  expect(errors.filter(({ cause }) => cause === null)).toMatchObject([{ subject: "clocks" }]);
+  expect(errors.find(({ text }) => text.includes(workerProblem))).toMatchObject({ stays: false });
+});

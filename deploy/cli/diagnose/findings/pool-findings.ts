@@ -9,6 +9,8 @@ import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
   lastingError,
   ok,
+  passingError,
+  setClockOf,
   trouble,
   warning,
   type FindingLine,
@@ -36,11 +38,17 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
     // What keeps a pool from being served comes first, and once.
     if (workerProblem === undefined || facts.status.pools.some(({ id, state }) => id === pool && state === "failing"))
       return [];
+    const text = `pool ${pool} at ${host}: ${workerProblem}`;
+    // A worker calls the primary, which rejects a message of another time.
+    if (workerProblem.includes("outside the time window")) {
+      const follows = [[host, ...facts.config.hosts.map(({ id }) => id)].map((id) => trouble.clock(id))];
+      return [passingError(SUBJECT, text, setClockOf("the machine on which it is wrong"), { follows })];
+    }
     const mend =
       program === undefined
         ? `correct that file; the worker then starts by itself. The log of ${host} has the whole error`
         : `${program.state === "answers" ? `correct that, and start the program anew with hotspare switchover --pool ${pool}` : PROGRAM_STARTS}. The log of ${host} has its output`;
-    return [lastingError(SUBJECT, `pool ${pool} at ${host}: ${workerProblem}`, mend)];
+    return [lastingError(SUBJECT, text, mend)];
   });
 }
 
