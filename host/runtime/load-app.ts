@@ -115,6 +115,7 @@ function workerPath(name: string, worker: unknown): string {
 
 function wrongEntry(entry: unknown, ids: ReadonlySet<string>): string | null {
   const { id, sql, replaces = [] } = (entry ?? {}) as { id?: unknown; sql?: unknown; replaces?: unknown };
+  if (typeof id === "number") return `has the number ${id} as its id, which must be a text: write id: "${id}"`;
   if (typeof id !== "string" || id === "") return "has no id";
   if (typeof sql !== "string" || sql.trim() === "") return `(${id}) has no sql`;
   if (!Array.isArray(replaces) || replaces.some((text) => typeof text !== "string"))

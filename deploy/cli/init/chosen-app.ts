@@ -117,7 +117,9 @@ export function requireApart({ data }: ServerOptions, folder: string): void {
       `${names} contains the cluster's folder ${resolve(folder)}, which has a copy of the data. Name ${SERVER_DATA}; or keep the cluster in another place with --folder. Code in the data folder counts as data: --watch ignores it, and a takeover may undo your last edit`,
     );
   if (isInside(server, cluster))
-    refuse(`${names} lies in the cluster's folder ${resolve(folder)}. Name a folder outside of it`);
+    refuse(
+      `${names} lies in the cluster's folder ${resolve(folder)}. Name a folder outside of it, or keep the cluster in another place with --folder`,
+    );
 }
 
 /** @throws {HotspareError} HS_USAGE if no pool of the configuration runs that server on that data. */

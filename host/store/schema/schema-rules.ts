@@ -149,7 +149,7 @@ function judgeKey(connection: SqliteConnection, name: string, sql: string): stri
   if (columns.length === 0) return "it has no primary key, by which a change finds its row; declare one";
   if (table.keyIndex === null) return null;
   for (const column of columns) {
-    const violation = judgeKeyColumn(column, table.strict);
+    const violation = judgeKeyColumn(column, table.strict, columns.length === 1);
     if (violation !== null) return `column ${column.name}: ${violation}`;
   }
   const collated = table.keyIndex.some(({ collation }) => !isBinary(collation));
@@ -159,10 +159,12 @@ function judgeKey(connection: SqliteConnection, name: string, sql: string): stri
   return null;
 }
 
-function judgeKeyColumn({ name, type, notNull }: Column, strict: boolean): string | null {
+function judgeKeyColumn({ name, type, notNull }: Column, strict: boolean, isAlone: boolean): string | null {
   if (!notNull && /serial|auto_increment|identity/i.test(type))
     return `SQLite does not number a key of the type ${type}; write \`${name} integer primary key\`, which it numbers`;
-  if (!notNull) return `a key that is NULL is left out of change sets; declare ${name} not null`;
+  const numbered =
+    /int/i.test(type) && isAlone ? `, or write \`${name} integer primary key\`, which SQLite numbers` : "";
+  if (!notNull) return `a key that is NULL is left out of change sets; declare ${name} not null${numbered}`;
   const kind = type.toUpperCase();
   const mixed = strict ? kind === "ANY" : affinityIsBlob(kind);
   return mixed

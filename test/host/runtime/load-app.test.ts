@@ -181,6 +181,11 @@ exports.schema = ${text};\nexports.default = () => {};`,
       'export default () => {}; export const schema = [{ sql: "x" }];',
       /entry 1 .* has no id/,
     ],
+    [
+      "a schema entry with a number as id",
+      'export default () => {}; export const schema = [{ id: 2, sql: "x" }];',
+      /entry 1 .* must be a text: write id: "2"/,
+    ],
     ["a schema entry without sql", 'export default () => {}; export const schema = [{ id: "a" }];', /\(a\) has no sql/],
     [
       "two schema entries of one id",
