@@ -907,6 +907,12 @@ test("the doctor names the missing members of the vault for a host that cannot w
   ]);
 });
 
+test("the doctor asks for no restart of a host that only pauses after it could not open the pool", () => {
+  const unfit = "it waits for up to 8 s, because it could not open the pool: there is no folder /data";
+  const own = found(withStandby({ report: report({}, { unfit }) })).filter(({ text }) => text.includes(unfit));
+  expect(own).toMatchObject([{ mend: expect.stringContaining("needs no restart") }]);
+});
+
 test("a vault that is being moved is neither lost nor foreign to the hosts", () => {
   const moved = configIs({ vault: { ...well.config.vault, id: parseVaultId("e".repeat(32)) } });
   expect(found({ ...moved, vault: unseen("HS_VAULT_MISSING") }).map(({ level, text }) => [level, text])).toEqual([

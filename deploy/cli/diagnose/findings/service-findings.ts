@@ -246,6 +246,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
 ];
 const FORMER_APP =
   "start one host with the application from before that entry: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
+const TRIES_AGAIN = "remove that reason; the host needs no restart, and can take over again after its pause";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
 /** To such a host a correct entry with `replaces` looks changed. */
@@ -265,7 +266,7 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   // Only a host that serves can change the rows.
   if (known?.unfit === ENTRY_FAILED && !isServed) return FORMER_APP;
   if (known !== undefined) return (isShared ? known.shared : undefined) ?? known.mend;
-  if (!unfit.includes("the vault")) return OTHER_CURE;
+  if (!unfit.includes("the vault")) return PAUSED.test(unfit) ? TRIES_AGAIN : OTHER_CURE;
   return `${vaultCure(facts, "check the share on its machine")}; the host can take over again as soon as it can write`;
 }
 
