@@ -246,7 +246,11 @@ class ProgramAnswers {
       const isGone = isHotspareError(error) && (error.code === "HS_NOT_PRIMARY" || error.code === "HS_NOT_APPLIED");
       throw isGone && !writer.isNamed ? error : new Unanswered();
     }
-    throw new HotspareError("HS_APP_INVALID", { app: "run", reason: problem });
+    throw new HotspareError(
+      "HS_APP_INVALID",
+      { app: "run", reason: problem },
+      { message: `Hotspare cannot keep this write: ${problem}` },
+    );
   }
 
   async #ask(request: ProgramRequest, port: number, keepMs: number): Promise<StoredAnswer> {

@@ -251,8 +251,9 @@ export class ProgramRunner implements PrimaryTask {
     if (vault === null && failingMs < this.#options.parkMs) return;
     // It may have answered meanwhile.
     if (waiting === null || this.#awaited !== waiting || this.#program !== null) return;
-    const solution = "its program does not start. `hotspare status` says why";
-    waiting.reject(this.refusal ?? vault ?? new HotspareError("HS_APP_INVALID", { app: "run", reason: solution }));
+    const reason = "its program does not start. `hotspare status` says why";
+    const message = `The pool cannot answer: ${reason}`;
+    waiting.reject(this.refusal ?? vault ?? new HotspareError("HS_APP_INVALID", { app: "run", reason }, { message }));
     this.#awaited = awaited();
   }
 
