@@ -29,3 +29,26 @@ test("status and doctor name the file and its error, and give no other advice", 
     rmSync(folder, { recursive: true });
   }
 });
+
+test("the log begins with the sentence about a file of jobs without an export, not with a line of Hotspare", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "hotspare-worker-"));
+  const module = join(folder, "jobs.mjs");
+  writeFileSync(module, "export const jobs = {};\n");
+  const nodes = await Nodes.make({
+    hosts: 1,
+    extra: `pools: [{ id: main, app: ${APP}, workers: { module: ${module} } }]`,
+  });
+  try {
+    nodes.startAll();
+    const printed = (): string | undefined =>
+      nodes
+        .log("host-a")
+        .split("\n")
+        .find((line) => line.includes('"program":true'));
+    await until(() => printed() !== undefined);
+    expect(printed()).toContain(`Error: ${module} has no default export`);
+  } finally {
+    await nodes.end();
+    rmSync(folder, { recursive: true });
+  }
+});

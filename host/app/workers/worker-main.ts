@@ -6,7 +6,7 @@
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { reasonOf } from "../../../shared/errors.ts";
-import { nearestPlace, withLongStacks } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace, placeInApplication, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { SMALL_THREAD_HEAP } from "../../../shared/runtime/thread-heap.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { threadUrl } from "../../../shared/runtime/thread-url.ts";
@@ -72,11 +72,7 @@ async function run({
   const client = new WorkerClient(pool, send, sendNotice);
   process.on("message", (message: Exclude<ToAppWorker, { type: "start" }>) => client.hear(message));
   const stopped = new Promise((resolve) => client.signal.addEventListener("abort", resolve));
-  const { default: worker } = (await importModule(pathToFileURL(module).href)) as { readonly default?: AppWorker };
-  if (typeof worker !== "function")
-    throw new Error(
-      `${module} has no default export that is a function. For jobs write: export default runJobs({ … })`,
-    );
+  const worker = await load(module).catch(endPlainly);
   await worker({
     pool: client,
     reach: (lsn) => client.reach(lsn),
@@ -98,6 +94,19 @@ async function run({
   if (number === 1 && !client.signal.aborted && hasUnstartedJobs()) sendNotice({ type: "idle", module });
   await stopped;
   process.exit();
+}
+
+async function load(module: string): Promise<AppWorker> {
+  const { default: worker } = (await importModule(pathToFileURL(module).href)) as { readonly default?: AppWorker };
+  if (typeof worker === "function") return worker;
+  throw new Error(`${module} has no default export that is a function. For jobs write: export default runJobs({ … })`);
+}
+
+/** Node.js would first quote the line that has thrown. That helps only if the application has that line. */
+function endPlainly(error: unknown): never {
+  if (!(error instanceof Error) || error instanceof SyntaxError || placeInApplication(error) !== null) throw error;
+  console.error(error);
+  process.exit(1);
 }
 
 function send(message: FromAppWorker): void {
