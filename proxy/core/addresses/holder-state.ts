@@ -92,7 +92,7 @@ export interface HolderPeer {
   readonly gapMs: number;
   /** Since when `routed` has been as it is. */
   readonly routedMs: number;
-  /** When this proxy last saw a pool get another primary while it heard that one. Absent: never. */
+  /** When this proxy last saw a pool lose its primary or get another one while it heard that one. Absent: never. */
   readonly movedMs?: number | undefined;
 }
 

@@ -16,6 +16,7 @@ import {
   SILENT_MS,
   silentLimitMs,
   UNHEARD_MS,
+  UNROUTED_MS,
   type AddressClaim,
   type HolderFitness,
   type HolderPeer,
@@ -163,7 +164,7 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
         ...state,
         own: event.fitness,
         ...withWriter(state, event.writer, nowMs),
-        ...withEpochs(state, event.epochs, nowMs),
+        ...withHandover(state, event, nowMs),
         routedMs: sinceMs(state.own, event.fitness, state.routedMs, nowMs),
       };
     case "beat":
@@ -185,12 +186,22 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
   }
 }
 
-/** A planned handover may be over between two beats, so no beat tells that the requests of a peer have waited. */
-function withEpochs(state: HolderState, epochs: number, nowMs: number): Pick<HolderState, "epochs" | "peers"> {
-  if (epochs <= (state.epochs ?? epochs)) return { epochs, peers: state.peers };
-  const peers = [...state.peers].map(
-    ([id, peer]) => [id, isSilent(state, id, nowMs) ? peer : { ...peer, movedMs: nowMs }] as const,
-  );
+/**
+ * A planned handover keeps all proxies busy, and may begin or even end between two beats of a peer. So this proxy concludes
+ * from its own routes that the requests of that peer wait.
+ */
+function withHandover(
+  state: HolderState,
+  { epochs, fitness }: Extract<HolderEvent, { type: "own" }>,
+  nowMs: number,
+): Pick<HolderState, "epochs" | "peers"> {
+  const [begins, ends] = [state.own.routed && !fitness.routed, epochs > (state.epochs ?? epochs)];
+  if (!begins && !ends) return { epochs, peers: state.peers };
+  const peers = [...state.peers].map(([id, peer]) => {
+    // A proxy that is cut off loses its routes, too, and must notice that soon. So only holders get the time then.
+    const isBusy = (ends || peer.report.claims.length > 0) && !isSilent(state, id, nowMs);
+    return [id, isBusy ? { ...peer, movedMs: nowMs } : peer] as const;
+  });
   return { epochs, peers: new Map(peers) };
 }
 
@@ -273,7 +284,9 @@ export function whyMoved(
   if (last?.fitness.leaving ?? peer?.report.leaving) return `${from} stops, is offline or accepts no connections`;
   if (last === undefined) return peer?.isRefused ? `the process of ${from} has ended` : `${from} sends no beats`;
   if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
-  if (!last.fitness.routed) return `${from} has no host for some pool, or a certificate of it has expired`;
+  // No address moves for a shorter time without a host. Each proxy measures that time a little differently.
+  if (!last.fitness.routed && last.routedForMs > UNROUTED_MS / 2)
+    return `${from} has no host for some pool, or a certificate of it has expired`;
   const hasOthers = [...last.claims.keys()].some((other) => other !== address);
   return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, through load or the network`;
 }

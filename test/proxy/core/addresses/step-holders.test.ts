@@ -348,6 +348,18 @@ describe("the holder of a floating address", () => {
     expect(world.takeovers).toEqual([]);
   });
 
+  it("does not change if its beats are late while a planned handover begins, which only the others have told yet", () => {
+    const world = settled();
+    world.run(10_000);
+    world.pause(FIRST);
+    for (const id of world.ids) world.change(id, { routed: false });
+    world.run(800);
+    world.resume(FIRST);
+    for (const id of world.ids) world.change(id, { routed: true });
+    world.run(CALM_MS);
+    expect(world.takeovers).toEqual([]);
+  });
+
   it("changes when it alone has no host", () => {
     const world = settled();
     world.change(FIRST, { routed: false });

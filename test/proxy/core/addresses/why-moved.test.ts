@@ -12,12 +12,21 @@ const MOVE = { address, from: SECOND, holder: FIRST };
 const heard = (report: Partial<HolderReport>): HolderState =>
   stepHolders(newHolderState(0), { type: "beat", from: SECOND, report: { ...WELL, ...report } }, 0, RULES);
 
+const unroutedFor = (forMs: number): HolderState =>
+  stepHolders(
+    heard({ routed: false }),
+    { type: "beat", from: SECOND, report: { ...WELL, routed: false } },
+    forMs,
+    RULES,
+  );
+
 test.each<[string, HolderState, number]>([
   ["proxy-2 stops, is offline or accepts no connections", heard({ leaving: true }), 0],
   ["proxy-2 sends no beats", heard({}), 2000],
   ["the process of proxy-2 has ended", stepHolders(heard({}), { type: "refused", proxy: SECOND }, 0, RULES), 200],
   ["the machine of proxy-2 cannot have it", heard({ able: [] }), 0],
-  ["proxy-2 has no host for some pool, or a certificate of it has expired", heard({ routed: false }), 0],
+  ["proxy-2 has no host for some pool, or a certificate of it has expired", unroutedFor(2000), 2000],
+  ["proxy-1 missed the beats of proxy-2, through load or the network", unroutedFor(200), 200],
   ["proxy-1 missed the beats of proxy-2, through load or the network", heard({}), 0],
 ])("an address has moved because %s", (cause, state, nowMs) => {
   expect(whyMoved(state, MOVE, nowMs, RULES)).toBe(cause);
