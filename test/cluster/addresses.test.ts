@@ -80,14 +80,22 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
       const old = join(cluster.folder, "old-helper.pl");
       writeFileSync(old, readFileSync(HELPER, "utf8").replace("$number+ ", "$number "));
       const cure = `systemctl restart hotspare-addresses@proxy-${holder}`;
-      const said = (): readonly boolean[] =>
-        [["doctor"], ["upgrade", "check"]].map((words) => cluster.command(other, ...words).includes(cure));
+      const bothSay = (isNamed: boolean): boolean => {
+        try {
+          const outputs = [["doctor"], ["upgrade", "check"]].map((words) => cluster.command(other, ...words));
+          return outputs.every((output) => output.includes(cure) === isNamed);
+        } catch (error) {
+          // The address is on its way to the next holder, because the helper of the last one has just stopped.
+          if (String(error).includes("addresses: no proxy has")) return false;
+          throw error;
+        }
+      };
       await cluster.signal("helper", holder, "SIGTERM");
       cluster.start("helper", holder, old);
-      await until(() => !said().includes(false));
+      await until(() => bothSay(true));
       await cluster.signal("helper", holder, "SIGTERM");
       cluster.start("helper", holder);
-      await until(() => !said().includes(true));
+      await until(() => bothSay(false));
     },
   );
 
