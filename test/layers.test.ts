@@ -47,6 +47,7 @@ const LAYERS: readonly string[] = [
   "host/hooks",
   "host/program/schedules",
   "host/program",
+  "host/program/scan",
   "host/program/process",
   "host/program/data",
   "host/program/tables",

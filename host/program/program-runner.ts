@@ -18,7 +18,7 @@ import { ClosedDatabases } from "./data/closed-databases.ts";
 import { DeletedFiles } from "./data/deleted-files.ts";
 import { claimFolder, type FolderUse } from "./data/folder-claim.ts";
 import { EarlyProgram, type StartedProgram } from "./early-program.ts";
-import { folderScanner } from "./folder-scanner.ts";
+import { folderScanner } from "./scan/folder-scanner.ts";
 import { LoadedProgram } from "./loaded-program.ts";
 import { KnownStarts } from "./known-starts.ts";
 import { LeftFolder } from "./data/left-folder.ts";

@@ -2,18 +2,13 @@ import { connect } from "node:net";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { AnswerGate } from "./answer-gate.ts";
 import type { MisplacedData } from "./process/misplaced-data.ts";
+import type { FolderScanner } from "./scan/folder-scanner.ts";
 import type { StoredAnswer } from "./tables/stored-answers.ts";
 
 /** The program while it answers. */
-export interface RunningProgram {
+export interface RunningProgram extends FolderScanner {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
-  /** Call it just before the program gets a request. Rejects if it has to start anew first, with another database. */
-  readonly ready: () => Promise<void>;
-  /** Finds changes of other files, and new databases. Call it when a request that may write has its answer. */
-  readonly scan: () => Promise<void>;
-  /** Like `ready`, and scans if the program has changed a file. Call it before a client gets anything else that the program says. */
-  readonly scanTouched: () => Promise<void>;
   /** Whether the program ends. A broken connection may be the first sign of that. */
   readonly ends: () => Promise<boolean>;
   /** Notes the answer to a request that may write: whether the data of the program has changed meanwhile. */

@@ -1,9 +1,17 @@
 /** Finds changes in the folder of a program. Waits for a new database that the program has locked. */
-import { sleep, type Clock } from "../../shared/clock.ts";
-import type { ProgramFolder } from "./data/program-folder.ts";
-import type { ProgramHealth } from "./process/program-health.ts";
-import type { RunningProgram } from "./running-program.ts";
+import { sleep, type Clock } from "../../../shared/clock.ts";
+import type { ProgramFolder } from "../data/program-folder.ts";
+import type { ProgramHealth } from "../process/program-health.ts";
 import { TouchedFiles } from "./touched-files.ts";
+
+export interface FolderScanner {
+  /** Call it just before the program gets a request. Rejects if it has to start anew first, with another database. */
+  readonly ready: () => Promise<void>;
+  /** Finds changes of other files, and new databases. Call it when a request that may write has its answer. */
+  readonly scan: () => Promise<void>;
+  /** Like `ready`, and scans if the program has changed a file. Call it before a client gets anything else that the program says. */
+  readonly scanTouched: () => Promise<void>;
+}
 
 export interface FolderScannerOptions {
   readonly clock: Clock;
@@ -21,7 +29,7 @@ const LATE_MS = 2000;
 export function folderScanner(
   folder: ProgramFolder,
   { clock, health, signal, onError }: FolderScannerOptions,
-): Pick<RunningProgram, "ready" | "scan" | "scanTouched"> {
+): FolderScanner {
   const touched = new TouchedFiles(folder);
   signal.addEventListener("abort", () => touched.close(), { once: true });
   if (signal.aborted) touched.close();

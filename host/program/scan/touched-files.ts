@@ -5,11 +5,11 @@
  */
 import { lstatSync, watch, type FSWatcher } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { afterReading } from "../../shared/after-reading.ts";
-import { systemCode } from "../../shared/vault/vault-errors.ts";
-import { beginsWith, MAGIC, stateOf } from "./data/folder-files.ts";
-import { BESIDE, type ProgramFolder } from "./data/program-folder.ts";
-import { WORTHLESS } from "./process/misplaced-data.ts";
+import { afterReading } from "../../../shared/after-reading.ts";
+import { systemCode } from "../../../shared/vault/vault-errors.ts";
+import { beginsWith, MAGIC, stateOf } from "../data/folder-files.ts";
+import { BESIDE, type ProgramFolder } from "../data/program-folder.ts";
+import { WORTHLESS } from "../process/misplaced-data.ts";
 
 /** All processes of a user share some thousands of watches. The folders nearest to the top get them. */
 const MAX_FOLDERS = 1000;

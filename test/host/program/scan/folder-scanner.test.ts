@@ -5,10 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
-import { folderScanner } from "../../../host/program/folder-scanner.ts";
-import type { ProgramHealth } from "../../../host/program/process/program-health.ts";
-import { systemClock } from "../../../shared/system-clock.ts";
+import { ProgramFolder } from "../../../../host/program/data/program-folder.ts";
+import { folderScanner } from "../../../../host/program/scan/folder-scanner.ts";
+import type { ProgramHealth } from "../../../../host/program/process/program-health.ts";
+import { systemClock } from "../../../../shared/system-clock.ts";
 
 // The limit of watches belongs to all processes of the user, so a test must not use it up.
 vi.mock("node:fs", async (original) => {
