@@ -21,6 +21,13 @@ export interface GateOptions<Answer> {
   readonly mark: () => string;
   /** Whether the pool has the data as it is now. */
   readonly isPublished: boolean;
+  /**
+   * Called at a cut. Returns `null` if a record may be made now, and otherwise when to ask again: the program is in the middle of
+   * a write. If that rejects, the owner closes the gate.
+   *
+   * @param isAnswered whether a request that wrote has its answer, and no other one is under way
+   */
+  readonly unfinished: (isAnswered: boolean) => Promise<void> | null;
   /** Makes a record of everything up to the last `mark` durable. Called at once after it, for one record at a time. */
   readonly publish: (record: GateRecord<Answer>) => Promise<void>;
   /** Rejects if another host serves by now. A record proves that by itself. */
@@ -70,6 +77,8 @@ export class AnswerGate<Answer> {
   /** What the last record has; `null`: there is none. */
   #published: string | null;
   #isPublishing = false;
+  /** The cut lasts until the program has finished a write. */
+  #isCutting = false;
   #lastRecord: Promise<void> = Promise.resolve();
   /** Why it is closed. */
   #closed: Error | null = null;
@@ -161,11 +170,23 @@ export class AnswerGate<Answer> {
     }
     const slow = [...this.#writers].filter(({ isSlow }) => isSlow);
     const isCut = slow.length === this.#writers.size;
-    if (isCut && this.#held.length > 0 && !this.#isPublishing) this.#lastRecord = this.#publish(slow);
+    if (isCut && this.#held.length > 0 && !this.#isPublishing && !this.#isCutting) this.#cut(slow);
+    if (this.#isCutting) return;
     // While answers wait for a cut, a new writer would delay it.
     if (this.#held.length > 0 && !isCut && !this.#isPublishing) return;
     if (this.#published === null) return;
     while (this.#waiting.length > 0 && this.#writers.size - slow.length < MAX_WRITERS) this.#waiting.shift()?.begin();
+  }
+
+  #cut(slow: readonly Writer[]): void {
+    const finished = this.#options.unfinished(slow.length === 0 && this.#held.some(({ key }) => key !== null));
+    this.#isCutting = finished !== null;
+    if (finished === null) return void (this.#lastRecord = this.#publish(slow));
+    const again = (): void => {
+      this.#isCutting = false;
+      this.#settle();
+    };
+    finished.then(again, () => undefined);
   }
 
   async #publish(slow: readonly Writer[]): Promise<void> {

@@ -18,6 +18,7 @@ import { ClosedDatabases } from "./data/closed-databases.ts";
 import { DeletedFiles } from "./data/deleted-files.ts";
 import { claimFolder, type FolderUse } from "./data/folder-claim.ts";
 import { EarlyProgram, type StartedProgram } from "./early-program.ts";
+import { FinishedFiles } from "./scan/finished-files.ts";
 import { folderScanner } from "./scan/folder-scanner.ts";
 import { LoadedProgram } from "./loaded-program.ts";
 import { KnownStarts } from "./known-starts.ts";
@@ -277,6 +278,11 @@ export class ProgramRunner implements PrimaryTask {
       onFrequent: (name) => health.noticed(frequentCopy(join(folder.path, name)), "a copy changes often"),
       clock,
     });
+    // At once: a request that is sent again must find the next program.
+    const scanner = folderScanner(folder, { clock, health, signal: over.signal, onError: broken.reject });
+    const { scan } = scanner;
+    const ends = (): Promise<boolean> => endsSoon(program, broken.resolve, clock);
+    const finished = new FinishedFiles({ folder, pid: program.pid, scan, ends, log, clock, signal: over.signal });
     // The program may have written since it started, so the gate begins with what the pool has.
     let first = folder.isPublished ? mark : null;
     let largeMs = Number.NEGATIVE_INFINITY;
@@ -287,10 +293,14 @@ export class ProgramRunner implements PrimaryTask {
         return now;
       },
       isPublished: folder.isPublished,
+      unfinished: finished.unfinished,
       publish: async (record) => {
         const before = { lsn: access.lsn, deleted: folder.deleted };
         try {
-          const hasParts = await publishProgram({ access, folder, files, onStored: health.stored }, record);
+          const hasParts = await publishProgram(
+            { access, folder, files, read: finished.take, onStored: health.stored },
+            record,
+          );
           closed.complete();
           deleted.add(folder.deleted - before.deleted, before.lsn);
           if (hasParts) largeMs = clock.monotonicMs();
@@ -316,10 +326,6 @@ export class ProgramRunner implements PrimaryTask {
       void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
       void replaced.delete();
       void this.#starts.remember(null, health);
-      // At once: a request that is sent again must find the next program.
-      const onError = broken.reject;
-      const scanner = folderScanner(folder, { clock, health: this.#health, signal: over.signal, onError });
-      const { scan } = scanner;
       if (startMs === null) await this.#ready(program, health);
       hasAnswered = true;
       const requests = new Set<Promise<unknown>>();
@@ -328,14 +334,12 @@ export class ProgramRunner implements PrimaryTask {
       closed.complete();
       // The host may have lost the pool meanwhile, and would count as one that runs the program.
       signal.throwIfAborted();
-      const { ended } = program;
-      const ends = (): Promise<boolean> => endsSoon(program, broken.resolve, clock);
       void this.#starts.remember(startMs ?? this.#health.answered(), health);
       const misplaced = new MisplacedData({ program, folder, health, ownFolder: this.#options.folder });
       this.#program = { ...scanner, port: program.port, gate, ends, noted: health.noted, misplaced, requests };
       this.#awaited?.resolve(this.#program);
       return await Promise.race([
-        ended,
+        program.ended,
         broken.promise,
         watchFolder(folder, { gate, scan, closed, clock, largeMs: () => largeMs }, over.signal),
       ]);

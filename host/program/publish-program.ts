@@ -6,7 +6,7 @@ import type { Commit } from "../store/store.ts";
 import type { GateRecord } from "./answer-gate.ts";
 import { changedPieces, type ChangedPiece, type PieceOptions } from "./data/changed-pieces.ts";
 import { ChangeExtent } from "./data/change-extent.ts";
-import type { ChangedFile } from "./data/folder-files.ts";
+import type { ChangedFile, readFile } from "./data/folder-files.ts";
 import type { ProgramFolder } from "./data/program-folder.ts";
 import { filesAnew } from "./tables/program-parts.ts";
 import { completeVersion, versionOf, writeTo } from "./tables/program-tables.ts";
@@ -16,6 +16,8 @@ import { storeAnswer, storeUnanswered, type StoredAnswer } from "./tables/stored
 export interface PublishOptions {
   readonly access: PoolAccess;
   readonly folder: ProgramFolder;
+  /** Has the ordinary files while the program runs. */
+  readonly read?: typeof readFile;
   /** For large files. */
   readonly files: Pick<PoolFiles, "store" | "refer">;
   readonly onStored: (bytes: number, mostBytes: number) => void;
@@ -35,7 +37,7 @@ export async function publishProgram(
 ): Promise<boolean> {
   const { access, folder, onStored } = options;
   // At once: what the program writes from now on belongs to the next record.
-  const changes = folder.changes();
+  const changes = folder.changes(options.read);
   // A record that failed, here or on another host, has left some of the next version.
   while (await access.read({ type: "local" }, hasIncomplete)) await writeTo(access, deleteIncomplete);
   const { version, anew } = await access.read({ type: "local" }, (db) => ({

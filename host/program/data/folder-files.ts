@@ -85,7 +85,8 @@ export function misnamedIn(folder: string): string | null {
 }
 
 /** For the text of a state. */
-export const isEmptyFile = (state: string): boolean => state.split(" ")[1] === "0";
+export const sizeOf = (state: string): number => Number(state.split(" ")[1]);
+export const isEmptyFile = (state: string): boolean => sizeOf(state) === 0;
 
 export const beginsWith = (file: string, text: string): boolean =>
   withFile(file, (descriptor) => {

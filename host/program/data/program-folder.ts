@@ -320,7 +320,7 @@ export class ProgramFolder {
   }
 
   /** Returns what has changed since the last published changes, up to the last `mark`. */
-  changes(): FolderChanges {
+  changes(read = readFile): FolderChanges {
     this.#checkDatabases();
     for (const log of this.#gone.splice(0)) log.close();
     const places = [...this.#databases].map(([path, database]) => ({ path, database, place: database.seen }));
@@ -330,7 +330,7 @@ export class ProgramFolder {
     const changed = [...files].filter(([path, state]) => this.publishedFiles.get(path) !== state);
     const deleted = [...this.#known].filter((path) => !present.has(path));
     return {
-      changed: [...databases, ...changed.flatMap(([path]) => readFile(this.path, path) ?? [])],
+      changed: [...databases, ...changed.flatMap(([path]) => read(this.path, path) ?? [])],
       deleted,
       published: () => {
         this.deleted += deleted.filter((path) => !path.endsWith("/")).length;

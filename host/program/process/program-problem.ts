@@ -3,7 +3,7 @@
  * log and `hotspare status` that also says what to change; `null`: nothing was found.
  */
 import { closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
-import { basename, join, sep } from "node:path";
+import { basename, dirname, join, sep } from "node:path";
 import type { ProgramProcess } from "./program-process.ts";
 import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 
@@ -135,6 +135,23 @@ export const writesTo = (pid: number, inode: bigint): boolean =>
       file.startsWith("/") && !isOfKernel(file) && inodeOf(descriptor) === inode && mayWrite(flagsOf(descriptor)),
   );
 
+/** Returns those of the files `names` in `data` that a program has open for writing. */
+export function filesWrittenBy(pid: number, data: string, names: readonly string[]): ReadonlyMap<string, OpenFile> {
+  if (names.length === 0) return new Map();
+  const [folder, wanted] = [`${realpathSync(data)}${sep}`, new Set(names)];
+  const inside = descriptorsOf(pid).filter(
+    ({ file }) => file.startsWith(folder) && wanted.has(file.slice(folder.length)),
+  );
+  const written = inside.filter(({ descriptor }) => isWritable(descriptor));
+  return new Map(written.map((open) => [open.file.slice(folder.length), open]));
+}
+
+/** Whether the process that had the file open has ended. Every living one has its output open. */
+export const hasEnded = ({ descriptor }: OpenFile): boolean => namesIn(dirname(descriptor)).length === 0;
+
+export const isStillOpen = ({ file, descriptor }: OpenFile): boolean =>
+  linkOf(descriptor.replace("/fdinfo/", "/fd/")) === file;
+
 /** Does not open the file, because closing it would release the locks of this host. `null`: the program has closed it. */
 function inodeOf(descriptor: string): bigint | null {
   try {
@@ -146,7 +163,7 @@ function inodeOf(descriptor: string): bigint | null {
 
 const DELETED = " (deleted)";
 
-interface OpenFile {
+export interface OpenFile {
   readonly file: string;
   /** The file that describes how it is open. */
   readonly descriptor: string;

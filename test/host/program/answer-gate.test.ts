@@ -49,6 +49,7 @@ class Life {
     this.#gate = new AnswerGate({
       mark,
       isPublished: true,
+      unfinished: () => (dice.chance(0.3) ? this.#pass(30) : null),
       publish: (record) => this.#publish(record),
       confirm: () => this.#confirm(),
       clock: this.#clock,
@@ -158,6 +159,7 @@ test("the gate publishes the record under way when it closes, and nothing later"
   const gate = new AnswerGate<string>({
     mark: () => String(changes),
     isPublished: true,
+    unfinished: () => null,
     publish,
     confirm,
     clock: new HandClock(),
@@ -182,6 +184,7 @@ test("no request may write before the pool has the first data of the program, wh
   const gate = new AnswerGate<string>({
     mark: () => "the data that somebody has put there",
     isPublished: false,
+    unfinished: () => null,
     publish: async (record) => {
       records.push(record);
       await stored.promise;

@@ -873,3 +873,96 @@ test.runIf(process.platform === "linux").each([
   await until(() => runner.program?.notice !== undefined);
   expect(runner.program?.notice).toContain(`the name of ${uploads}/M\uFFFDrz is not UTF-8`);
 });
+
+describe.runIf(process.platform === "linux")("a file that the server is still writing", () => {
+  /** Each `POST` saves a longer text. `saves` gets the descriptor of the emptied file. */
+  const saver = (saves: string): string => `const fs = require("node:fs");
+    let text = "";
+    const finish = (file) => { fs.writeSync(file, text); fs.closeSync(file); };
+    require("node:http").createServer((request, response) => {
+      const open = () => fs.openSync(process.env.DATA + "/db.json", "w");
+      if (request.method === "POST") { text += "x"; if (text === "x") finish(open()); else { ${saves}; } }
+      response.end(text);
+    }).listen(process.env.PORT)`;
+  /** The lengths of the file in all records. */
+  const lengths = (): readonly unknown[] => [
+    ...new Set(
+      memory
+        .prepare("select bytes from lengths")
+        .all()
+        .map((row) => row["bytes"]),
+    ),
+  ];
+  beforeEach(() => {
+    memory.exec("create table lengths (bytes)");
+    for (const event of ["insert", "update"])
+      memory.exec(
+        `create trigger at_${event} after ${event} on program_files when new.path = 'db.json' begin insert into lengths values (new.bytes); end`,
+      );
+  });
+
+  test("at its answer is finished in the record of that answer, and the log names the slip once", async () => {
+    const warnings: string[] = [];
+    const warn = (fields: unknown): void => void warnings.push((fields as { readonly reason: string }).reason);
+    const log = { info: () => undefined, warn, error: () => undefined };
+    runner = startWith(saver("setTimeout(finish, 300, open())"), { log });
+    access.become("primary");
+    await ask("POST");
+    const program = await runner.running;
+    for (const length of [2, 3]) {
+      const writer = await program?.gate.admit(`request ${length}`);
+      await fetch(`http://127.0.0.1:${program?.port}`, { method: "POST" });
+      await program?.scan();
+      await program?.gate.answer(writer as never, {
+        status: 200,
+        headers: {},
+        body: Buffer.alloc(0),
+        keepMs: 1,
+        isStored: true,
+      });
+      expect(lengths().at(-1)).toBe(length);
+    }
+    expect(lengths()).toEqual([1, 2, 3]);
+    expect(warnings).toEqual([
+      expect.stringContaining(`still writing ${join(root, "data", "db.json")} when it answered`),
+    ]);
+  });
+
+  test("from a timer never reaches the pool empty", async () => {
+    runner = start(saver("setTimeout(() => setTimeout(finish, 300, open()), 100)"));
+    access.become("primary");
+    await ask("POST");
+    await ask("POST");
+    await until(() => lengths().includes(2));
+    expect(lengths()).toEqual([1, 2]);
+  });
+
+  test("when it dies is as before at its next start, also if a wrapper outlives it", async () => {
+    const server = saver("open(); setTimeout(() => process.exit(1), 300)");
+    runner = startWith("", { command: `'${process.execPath}' -e '${server}'; sleep 600` });
+    access.become("primary");
+    await ask("POST");
+    await expect(ask("POST")).rejects.toMatchObject({ code: "HS_NOT_APPLIED" });
+    await until(() => runner.isRunning);
+    expect([lengths(), readFileSync(join(root, "data", "db.json"), "utf8")]).toEqual([[1], "x"]);
+  });
+
+  test("and keeps open delays one answer, and no later one", async () => {
+    let waits = 0;
+    const clock = {
+      ...systemClock,
+      after: (ms: number, run: () => void) => {
+        waits += Number(ms === 1);
+        return systemClock.after(ms, run);
+      },
+    };
+    runner = start(saver("fs.writeSync((globalThis.kept ??= open()), text, 0)"), clock);
+    access.become("primary");
+    await ask("POST");
+    await ask("POST");
+    expect(waits).toBeGreaterThan(0);
+    waits = 0;
+    await ask("POST");
+    expect([lengths(), waits]).toEqual([[1, 2, 3], 0]);
+  });
+});
