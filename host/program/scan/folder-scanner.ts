@@ -2,6 +2,7 @@
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { ProgramFolder } from "../data/program-folder.ts";
 import type { ProgramHealth } from "../process/program-health.ts";
+import { RecentFiles } from "./recent-files.ts";
 import { TouchedFiles } from "./touched-files.ts";
 
 export interface FolderScanner {
@@ -30,16 +31,18 @@ export function folderScanner(
   folder: ProgramFolder,
   { clock, health, signal, onError }: FolderScannerOptions,
 ): FolderScanner {
-  const touched = new TouchedFiles(folder);
+  const recent = new RecentFiles(folder, clock);
+  const touched = new TouchedFiles(folder, recent);
+  const scanNow = (isPatient = false): string | null => recent.around(() => folder.scan(isPatient));
   signal.addEventListener("abort", () => touched.close(), { once: true });
   if (signal.aborted) touched.close();
   /** Waits while more and more files vanish, for the folder itself may follow them. */
   const scan = async (): Promise<string | null> => {
     const untilMs = clock.monotonicMs() + LATE_MS;
-    let locked = folder.scan(true);
-    for (; folder.isVanishing && clock.monotonicMs() < untilMs; locked = folder.scan(true))
+    let locked = scanNow(true);
+    for (; folder.isVanishing && clock.monotonicMs() < untilMs; locked = scanNow(true))
       await sleep(clock, LOOK_MS, signal);
-    if (folder.isVanishing) locked = folder.scan();
+    if (folder.isVanishing) locked = scanNow();
     if (locked === null && folder.lost === null) touched.scanned();
     return locked;
   };
@@ -52,7 +55,7 @@ export function folderScanner(
       await sleep(clock, LOOK_MS, signal);
     }
     // A program may delete or replace a database just before it closes it.
-    for (; folder.lost !== null; folder.scan()) {
+    for (; folder.lost !== null; scanNow()) {
       if (clock.monotonicMs() - beganMs > LATE_MS)
         throw new Error(
           `somebody has deleted or replaced ${folder.lost} while the program used it. It starts again with the present data`,

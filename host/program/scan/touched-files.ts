@@ -10,6 +10,7 @@ import { systemCode } from "../../../shared/vault/vault-errors.ts";
 import { beginsWith, MAGIC, stateOf } from "../data/folder-files.ts";
 import { BESIDE, type ProgramFolder } from "../data/program-folder.ts";
 import { WORTHLESS } from "../process/misplaced-data.ts";
+import type { RecentFiles } from "./recent-files.ts";
 
 /** All processes of a user share some thousands of watches. The folders nearest to the top get them. */
 const MAX_FOLDERS = 1000;
@@ -21,6 +22,7 @@ type Folder = Pick<ProgramFolder, "path" | "files" | "databases" | "see">;
 
 export class TouchedFiles {
   readonly #folder: Folder;
+  readonly #recent: RecentFiles;
   /** By the path of their folder, which is empty or ends with `/`. `null`: it is gone, or no folder. */
   readonly #watchers = new Map<string, FSWatcher | null>();
   /** `null`: any file may have changed. */
@@ -28,8 +30,9 @@ export class TouchedFiles {
   #mayHaveOtherFolders = true;
   #isClosed = false;
 
-  constructor(folder: Folder) {
+  constructor(folder: Folder, recent: RecentFiles) {
     this.#folder = folder;
+    this.#recent = recent;
   }
 
   /**
@@ -38,6 +41,10 @@ export class TouchedFiles {
    */
   async report(): Promise<boolean> {
     await new Promise<void>((resolve) => afterReading(resolve));
+    return this.#recent.around(() => this.#tell());
+  }
+
+  #tell(): boolean {
     if (this.#names === null) return false;
     const states = new Map<string, string>();
     try {

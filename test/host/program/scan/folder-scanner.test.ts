@@ -1,6 +1,16 @@
 /** What a program writes to ordinary files during a `GET` is in the mark before its answer leaves. */
 import { execFileSync } from "node:child_process";
-import { appendFileSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, watch, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  watch,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -9,6 +19,7 @@ import { ProgramFolder } from "../../../../host/program/data/program-folder.ts";
 import { folderScanner } from "../../../../host/program/scan/folder-scanner.ts";
 import type { ProgramHealth } from "../../../../host/program/process/program-health.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
+import { HandClock } from "../../replica/hand-clock.ts";
 
 // The limit of watches belongs to all processes of the user, so a test must not use it up.
 vi.mock("node:fs", async (original) => {
@@ -74,6 +85,31 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
     await rest();
     for (const name of names) expect(await isSeen(() => appendFileSync(at(name), "2"))).toBe(true);
   });
+
+  test.each(["scan", "scanTouched"] as const)(
+    "%s finds each of several writes that get the same time, as before Linux 6.13",
+    async (look) => {
+      const clock = new HandClock();
+      const scanner = folderScanner(folder, {
+        clock,
+        health: {} as ProgramHealth,
+        signal: over.signal,
+        onError: () => undefined,
+      });
+      const marks = new Set<string>();
+      const texts = ["2", "3", "4", "10", "5", "10"];
+      for (const text of texts) {
+        writeFileSync(at("sessions/anna"), text);
+        utimesSync(at("sessions/anna"), 1_800_000_000, 1_800_000_000);
+        await scanner[look]();
+        marks.add(folder.mark);
+        // A file that has not changed keeps its time.
+        await scanner[look]();
+        marks.add(folder.mark);
+      }
+      expect(marks.size).toBe(texts.length);
+    },
+  );
 
   test("the host finds changes in a folder whose watch Linux refuses, and watches it as soon as it may", async () => {
     vi.mocked(watch).mockImplementation(() => {
