@@ -2,6 +2,7 @@
  * Runs one command line: finds, loads and runs the command, and handles every error. An error for users becomes one
  * line and its exit code; any other error says where to report it. Prints no stack trace unless HOTSPARE_DEBUG=1.
  */
+import { existsSync } from "node:fs";
 import { Command, CommanderError, type Option } from "commander";
 import { HotspareError, isDenied, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { placeOfCrash } from "../../shared/runtime/application-place.ts";
@@ -20,12 +21,18 @@ export async function runCommandLine(
   try {
     const program = await assemble(args, commands, context);
     program.hook("preAction", (_, command) => requireValues(command, args));
-    await program.parseAsync(args, { from: "user" });
+    await program.parseAsync(withHome(args, context.env["HOME"]), { from: "user" });
     return 0;
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
     return reportFailure(error, args, context);
   }
+}
+
+/** A shell leaves the `~` of `--data=~/shop` alone. If there is a folder of that name, it may have the data. */
+function withHome(args: readonly string[], home: string | undefined): readonly string[] {
+  if (home === undefined || existsSync("~")) return args;
+  return args.map((arg) => arg.replace(/^(--[a-z-]+=)~(?=\/)/, (_, option: string) => `${option}${home}`));
 }
 
 /**

@@ -26,6 +26,11 @@ const failing = (error: Error, name = "fail"): readonly CommandEntry[] => [
 ];
 
 describe("the border of the command line", () => {
+  it("takes the ~ that a shell leaves after = for the home folder", async () => {
+    const { err } = await hotspare(["config", "check", "--config=~/bad.yaml"], { env: { HOME: folder } });
+    expect(err).toContain("clutser");
+  });
+
   it.each([
     [["stauts"], "unknown command 'stauts'"],
     [["confg"], "Did you mean config?"],
