@@ -112,7 +112,7 @@ async function run(file: string, options: ImportOptions, context: CommandContext
 /** Chooses as the pool prefers among the hosts of this machine, or among all if none seems to be here. */
 async function hostHere(config: Config, { preferred }: PoolConfig, clock: Clock): Promise<string> {
   const here = await nodesOnThisMachine(config, thisMachine(clock));
-  const hosts = [...preferred, ...config.hosts.map(({ id }) => id)];
+  const hosts = [...preferred, ...config.hosts.flatMap(({ id, candidate }) => (candidate ? [id] : []))];
   return hosts.find((id) => here.has(id)) ?? hosts[0] ?? "";
 }
 
