@@ -11,6 +11,9 @@ import type { SqliteConnection } from "../sqlite/connection.ts";
 /** How the id of an entry begins that marks an import which is not finished (`import-mark.ts`). */
 export const IMPORT_MARK = "hotspare-import-unfinished-";
 
+/** So much of the hash of a former text can stand for it in `replaces`. */
+const NAME_LETTERS = 12;
+
 /** Operation that follows an entry's own; its parameters are position, id and hash. */
 export const RECORD_ENTRY = "insert into hs_schema (position, id, sql_hash) values (?, ?, ?)";
 
@@ -78,8 +81,10 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
   if (entries[position] !== found) {
     throw refused(id, `it ran as number ${position + 1}; new entries go to the end, old ones keep their order`);
   }
-  if (![found.sql, ...(found.replaces ?? [])].some((sql) => sha256(sql) === hash)) {
-    throw refused(id, "its text was changed after it ran; restore it and put the change into a new entry");
+  const name = `sha256:${hash.slice(0, NAME_LETTERS)}`;
+  if (![found.sql, ...(found.replaces ?? [])].some((sql) => sql === name || sha256(sql) === hash)) {
+    const lost = `If the former text is lost, give the entry replaces: ["${name}"]; this pool then keeps what that text did, and does not run the new one`;
+    throw refused(id, `its text was changed after it ran; restore it and put the change into a new entry. ${lost}`);
   }
 }
 
@@ -114,7 +119,7 @@ export interface SchemaEntry {
   readonly records?: number;
   /**
    * Former texts of this entry. A pool in which one of them has run keeps its result, and does not run `sql`. For an entry
-   * that must be corrected for some pools after it has run in others.
+   * that must be corrected for some pools after it has run in others. If a text is lost, the error gives a name for it.
    */
   readonly replaces?: readonly string[];
 }

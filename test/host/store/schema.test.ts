@@ -46,6 +46,21 @@ describe("the schema's entries", () => {
     }
   });
 
+  it("go on as the error says if their former text is lost", () => {
+    using replicas = new Replicas([A, entry("c", "alter table a add column dya text")]);
+    const edited = entry("c", "alter table a add column day text");
+    let message = "";
+    try {
+      replicas.migrate([A, edited]);
+    } catch (error) {
+      message = String(error);
+    }
+    const replaces = JSON.parse(/replaces: (\[.*?\])/.exec(message)?.[1] ?? "") as string[];
+    expect(() => replicas.migrate([A, { ...edited, replaces: ["sha256:"] }])).toThrow("its text was changed");
+    replicas.migrate([A, { ...edited, replaces }, entry("d", "create index by_dya on a (dya)")]);
+    expect(replicas.standby.schema).toEqual(["a", "c", "d"]);
+  });
+
   it("wait in their order behind one that needs a newer record format", () => {
     const entries = [A, { ...B, records: 2 }, entry("c", "create table c (id integer primary key)")];
     using replicas = new Replicas(entries);
