@@ -56,6 +56,12 @@ it("import on the second machine imports as the host of that machine", async () 
   expect(existsSync(pool.path("data/host-a"))).toBe(false);
 });
 
+it("import passes over a host of this machine that may never take over", async () => {
+  const elsewhere = readFileSync(pool.file, "utf8").replaceAll(/127\.0\.0\.1(?=:71[02][01])/g, "192.0.2.1");
+  writeFileSync(pool.file, elsewhere.replace(/id: host-b(,|\n {4})/, "id: host-b$1candidate: false$1"));
+  expect((await importFile("source.db", "--without", "f")).out).toContain("--id host-a ");
+});
+
 it("import suggests an integer for a key of the type SERIAL, and says how its rows get one", async () => {
   const rows = "create table log (id SERIAL PRIMARY KEY, text); insert into log (text) values ('a')";
   makeFile(pool.path("serial.db"), rows);
