@@ -146,6 +146,14 @@ export function filesWrittenBy(pid: number, data: string, names: readonly string
   return new Map(written.map((open) => [open.file.slice(folder.length), open]));
 }
 
+/** Whether a thread of a program runs, or waits for a disk. Otherwise none is in the middle of opening a file. */
+export const isAtWork = (pid: number): boolean =>
+  processesBelow(pid).some((one) =>
+    namesIn(`/proc/${one}/task`).some((thread) =>
+      /\) [RD] [^)]*$/.test(linesIn(`/proc/${one}/task/${thread}/stat`).join(" ")),
+    ),
+  );
+
 /** Whether the process that had the file open has ended. Every living one has its output open. */
 export const hasEnded = ({ descriptor }: OpenFile): boolean => namesIn(dirname(descriptor)).length === 0;
 

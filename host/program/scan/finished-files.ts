@@ -9,7 +9,7 @@ import type { Log } from "../../../shared/log.ts";
 import { readFile, sizeOf, stateOf, type ChangedFile } from "../data/folder-files.ts";
 import type { ProgramFolder } from "../data/program-folder.ts";
 import { WORTHLESS } from "../process/misplaced-data.ts";
-import { filesWrittenBy, hasEnded, isStillOpen, type OpenFile } from "../process/program-problem.ts";
+import { filesWrittenBy, hasEnded, isAtWork, isStillOpen, type OpenFile } from "../process/program-problem.ts";
 
 export interface FinishedOptions {
   readonly folder: Pick<ProgramFolder, "path" | "files" | "publishedFiles">;
@@ -24,7 +24,7 @@ export interface FinishedOptions {
 }
 
 interface Look {
-  /** Files that are open, or have changed while they were read. */
+  /** Files that are open, are being opened, or have changed while they were read. */
   readonly busy: readonly string[];
   readonly open: ReadonlyMap<string, OpenFile>;
 }
@@ -84,9 +84,13 @@ export class FinishedFiles {
     try {
       // In this order: a file that is closed afterwards, and has not changed, was finished when it was read.
       this.#readAll(names);
+      // Linux empties a file before it shows it as open, and may wait for the disk between both.
+      const emptied = names.filter((name) => this.#read.get(name)?.file?.bytes === 0 && this.#isShorter(name));
+      const opening = emptied.length > 0 && isAtWork(pid) ? emptied : [];
       const open = filesWrittenBy(pid, folder.path, names);
-      const busy = names.filter((name) => open.has(name) || this.#stateOf(name) !== this.#read.get(name)?.state);
-      return { busy, open };
+      const isBusy = (name: string): boolean =>
+        opening.includes(name) || open.has(name) || this.#stateOf(name) !== this.#read.get(name)?.state;
+      return { busy: names.filter(isBusy), open };
     } catch {
       // The record meets the same error, and knows what it means.
       this.#read.clear();

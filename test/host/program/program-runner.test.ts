@@ -937,6 +937,24 @@ describe.runIf(process.platform === "linux")("a file that the server is still wr
     expect(lengths()).toEqual([1, 2]);
   });
 
+  test("never reaches the pool empty while Linux does not show it as open yet", async () => {
+    const opens = "fs.closeSync(open()); for (const end = Date.now() + 300; Date.now() < end; ); finish(open())";
+    runner = start(saver(`setTimeout(() => { ${opens} }, 100)`));
+    access.become("primary");
+    await ask("POST");
+    await ask("POST");
+    await until(() => lengths().includes(2));
+    expect(lengths()).toEqual([1, 2]);
+  });
+
+  test("is empty in the pool if the server leaves it so", async () => {
+    runner = start(saver("fs.closeSync(open())"));
+    access.become("primary");
+    await ask("POST");
+    await ask("POST");
+    expect(lengths()).toEqual([1, 0]);
+  });
+
   test("when it dies is as before at its next start, also if a wrapper outlives it", async () => {
     const server = saver("open(); setTimeout(() => process.exit(1), 300)");
     runner = startWith("", { command: `'${process.execPath}' -e '${server}'; sleep 600` });
