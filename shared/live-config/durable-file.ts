@@ -87,7 +87,13 @@ function writeDurably(file: string, { text, mode, like }: Content): void {
 
 function makeLike(descriptor: number, { uid, gid, mode }: Stats): void {
   const own = fstatSync(descriptor);
-  if (own.uid !== uid || own.gid !== gid) fchownSync(descriptor, uid, gid);
+  try {
+    if (own.uid !== uid || own.gid !== gid) fchownSync(descriptor, uid, gid);
+  } catch (error) {
+    // `chown hotspare file` leaves the group of root, which needs no rights. The new group gets those of everybody.
+    if (own.uid !== uid || gid !== 0) throw error;
+    return fchmodSync(descriptor, (mode & 0o707) | ((mode & 0o007) << 3));
+  }
   fchmodSync(descriptor, mode & 0o777);
 }
 

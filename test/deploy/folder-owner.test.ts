@@ -84,6 +84,21 @@ hosts:
     expect([status, stderr]).toEqual([73, expect.stringContaining("with sudo -u hotspare (HS_VAULT_UNWRITABLE)")]);
   });
 
+  it("and its user can change a configuration whose group is still that of root", () => {
+    const folder = ownFolder("half");
+    chmodSync(base, 0o755);
+    const file = join(folder, "hotspare.yaml");
+    writeFileSync(file, "old", { mode: 0o640 });
+    chownSync(file, USER, 0);
+    const module = join(import.meta.dirname, "../../shared/live-config/durable-file.ts");
+    const script = `const { replaceFile } = await import(process.argv[1]); process.setgroups([]); process.setgid(${GROUP}); process.setuid(${USER}); replaceFile(process.argv[2], "new", () => {});`;
+    const { stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", script, module, file], {
+      encoding: "utf8",
+    });
+    const { gid, mode } = lstatSync(file);
+    expect([stderr, gid, mode & 0o777]).toEqual(["", GROUP, 0o600]);
+  });
+
   it("except a file of root elsewhere to which that user has made a link", () => {
     const folder = ownFolder("links");
     const secret = join(base, "secret");
