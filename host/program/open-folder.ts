@@ -4,6 +4,7 @@ import type { FastifyBaseLogger } from "fastify";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { isHotspareError } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
+import { accessProblem } from "../../shared/vault/access-problem.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { Db, Row } from "../store/sqlite/db.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
@@ -103,7 +104,9 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
     else if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }, options.host));
   } else if (!existsSync(data))
-    throw new Error(`there is no folder ${data}. Create it, with the data of the program if it has any`);
+    throw new Error(
+      accessProblem(data) ?? `there is no folder ${data}. Create it, with the data of the program if it has any`,
+    );
   else published.own(data);
   published.holds(data);
   return new ProgramFolder(data, version > 0);

@@ -1,5 +1,5 @@
 /** Why a program that this host ran has ended, and who is to blame. */
-import { accessProblem } from "../../shared/vault/access-problem.ts";
+import { accessProblem, readOnlyProblem } from "../../shared/vault/access-problem.ts";
 import { isDiskFailure } from "../../shared/vault/data-failure.ts";
 import { asTemporary } from "../commit/batch-error.ts";
 import { isHotspareError, reasonOf, type HotspareError } from "../../shared/errors.ts";
@@ -20,14 +20,14 @@ export function endByError(error: unknown, data: string): ProgramEnd {
   // A host that was paused learns only here that another one serves, which is no fault of the program.
   if (isHotspareError(error) && error.code === "HS_NOT_PRIMARY") return { reason: null, vault: null, isOfDisk: false };
   const vault = isOfVault(error) ? asTemporary(error) : null;
-  const denied = isDenied(error) ? accessProblem(data) : null;
+  const denied = isDenied(error) ? (readOnlyProblem(data) ?? accessProblem(data)) : null;
   return { reason: denied ?? reasonOf(vault ?? error), vault, isOfDisk: isDiskFailure(error) };
 }
 
 export const isOfVault = (error: unknown): error is HotspareError =>
   isHotspareError(error) && error.code.startsWith("HS_VAULT");
 
-const DENIED: ReadonlySet<unknown> = new Set(["EACCES", "EPERM"]);
+const DENIED: ReadonlySet<unknown> = new Set(["EACCES", "EPERM", "EROFS"]);
 /** SQLITE_READONLY and SQLITE_CANTOPEN, which name neither the file nor the user. */
 const SQLITE_DENIED: ReadonlySet<number> = new Set([8, 14]);
 

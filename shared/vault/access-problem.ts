@@ -77,7 +77,7 @@ export function accessProblem(
 export const nearest = (folder: string): string =>
   existsSync(folder) || dirname(folder) === folder ? folder : nearest(dirname(folder));
 
-/** Returns why a missing folder cannot be made on a read-only disk, where the recursive `mkdir` of Node.js only says ENOENT. */
+/** Returns why nobody can write to a folder on a read-only disk. Neither SQLite nor the recursive `mkdir` of Node.js says that. */
 export function readOnlyProblem(folder: string): string | null {
   const above = nearest(resolve(folder));
   try {
@@ -85,7 +85,7 @@ export function readOnlyProblem(folder: string): string | null {
     return null;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EROFS") return null;
-    return `${above} is read-only for this process (EROFS). The shipped units allow folders below /var/lib/hotspare: name one in the configuration, or mount the disk for writing`;
+    return `${above} is read-only for this process (EROFS). The shipped units allow folders below /var/lib/hotspare: name one in the configuration, add this one with ReadWritePaths=, or mount the disk for writing`;
   }
 }
 

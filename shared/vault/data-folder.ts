@@ -41,9 +41,9 @@ export function checkDataFolder(directory: string, vaultPlace: string, servers: 
  * @throws {HotspareError} HS_DATA_UNSUITABLE if the data folder of a server is a file, or contains a vault. It need not exist.
  */
 export function checkServerFolder(server: string): void {
-  const found = statSync(server, { throwIfNoEntry: false });
-  if (found === undefined) return;
-  if (!found.isDirectory()) refuse(server, `it is a file. The server needs ${SERVER_DATA}`);
+  // Also one that is hidden from this user: its pool says so, and the other pools of the host go on.
+  if (!existsSync(server)) return;
+  if (!statSync(server).isDirectory()) refuse(server, `it is a file. The server needs ${SERVER_DATA}`);
   // The host would put the state of its pool back over what another cluster writes there.
   const vault = vaultIn(server, LEVELS);
   if (vault !== null) refuse(server, `it contains the vault ${vault} of a cluster. The server needs ${SERVER_DATA}`);

@@ -301,7 +301,8 @@ export function isNamedIn(list: string, folder: string): boolean {
 
 /** Its path, and what stays when somebody renames a folder above it. A copy is another folder, which may have other files. */
 function namesIn(list: string, folder: string): readonly string[] {
-  const found = statSync(folder, { throwIfNoEntry: false });
+  // One that is hidden from this host has its own error.
+  const found = existsSync(folder) ? statSync(folder, { throwIfNoEntry: false }) : undefined;
   return found === undefined ? [folder] : [folder, `${found.dev} ${found.ino} ${relative(dirname(list), folder)}`];
 }
 

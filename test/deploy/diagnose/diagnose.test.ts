@@ -964,6 +964,15 @@ test("the doctor names the folder of a server that a standby could not use, alth
   ]);
 });
 
+test.each([
+  ["/srv/shop/data", /^the shipped unit lets the host write only below/],
+  ["/var/lib/hotspare/shop", /^run chown/],
+])("the doctor promises a chown for %s on an installed machine only if the unit may write there", (folder, cure) => {
+  const disk = { host: "host-b", pool: "main", folder, freeBytes: 1e12, denied: "it belongs to root. To do: chown" };
+  const installed = facts({ config: { ...config, file: "/etc/hotspare/hotspare.yaml" }, disks: [disk] });
+  expect(found(installed).find(({ subject }) => subject === "data folders")?.mend).toMatch(cure);
+});
+
 test("the doctor does not blame the disk of a host whose main thread stands still", () => {
   const { vault } = vaultIs({
     hints: [seen.hints[0]!, { host: "host-b", moves: false, isPresent: true, lateMs: null }],

@@ -1,9 +1,15 @@
 /** The blame when a program has ended: on the program, the disk or the vault. */
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { endByError } from "../../../host/program/program-end.ts";
+
+// Only root can mount a disk.
+vi.mock("node:fs", async (original) => {
+  const fs = await original<{ readonly accessSync: typeof accessSync }>();
+  return { ...fs, accessSync: vi.fn(fs.accessSync) };
+});
 
 let data: string;
 beforeEach(() => {
@@ -33,4 +39,11 @@ test.each(DENIED)("a host that cannot use a file of another user names both, and
 
 test.each(DENIED)("a host that owns all files repeats the error of %s", (_, error) => {
   expect(endByError(error, data).reason).toBe(error.message);
+});
+
+test.each(DENIED)("a host whose unit makes the folder read-only names the unit after %s", (_, error) => {
+  vi.mocked(accessSync).mockImplementationOnce(() => {
+    throw Object.assign(new Error("read-only file system"), { code: "EROFS" });
+  });
+  expect(endByError(error, data).reason).toMatch(/is read-only for this process .* ReadWritePaths=/);
 });

@@ -1,22 +1,27 @@
 /** Checks whether the hosts on this machine have room for their copies of the state, and may write there. Pure. */
 import { formatBytes } from "../../terminal/format-bytes.ts";
 import { CURE } from "../../../../shared/vault/access-problem.ts";
+import { INSTALLED } from "../../terminal/command.ts";
 import type { DiskFacts, DoctorFacts, HostFacts } from "./facts.ts";
 import { passingError, trouble, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 /** The same as in the vault: with less, a host soon fails to apply or restore the state. */
 const MIN_BYTES = 64 * 1024 ** 2;
+const OF_UNIT = /^\/(?:var\/lib|mnt)\/hotspare(?:\/|$)/;
 
 export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
   disks.filter(({ freeBytes }) => freeBytes < MIN_BYTES);
 
-export const diskFindings = ({ disks, hosts }: DoctorFacts): readonly FindingLine[] => [
-  ...disks.flatMap(({ host, denied, pool }) => {
+export const diskFindings = ({ config, disks, hosts }: DoctorFacts): readonly FindingLine[] => [
+  ...disks.flatMap(({ host, folder, denied, pool }) => {
     // Access lists, of which this command knows nothing, may give a host that works well more rights.
     if (denied === null || hosts.some((one) => one.host.id === host && isWell(one, pool))) return [];
 
     const [reason = "", command = ""] = denied.split(CURE);
-    const mend = `run ${command}; the host then goes on by itself`;
+    const mend =
+      config.file === INSTALLED && !OF_UNIT.test(folder)
+        ? `the shipped unit lets the host write only below /var/lib/hotspare, and hides /home. Copy the folder there, give it to the user of the host, write the new place into ${INSTALLED} and restart the host. If your unit has ReadWritePaths= for the folder, run ${command}`
+        : `run ${command}; the host then goes on by itself`;
     return [
       passingError(
         "data folders",
