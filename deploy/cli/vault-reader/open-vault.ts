@@ -43,8 +43,8 @@ export async function withVault<T>(
     const look = checkVaultIdentity({ vault, directory }, config.vault.id);
     const identity = await withTimeout(look, null, { clock, timeoutMs: PATIENCE_MS });
     if (identity === null) {
-      const cure = config.vault.members.length === 0 ? "" : START_MEMBERS;
-      const reason = `${placeLabel(directory)} does not answer within ${PATIENCE_MS / 1000} s${cure}`;
+      const [verb, cure] = config.vault.members.length === 0 ? ["does", ""] : ["do", START_MEMBERS];
+      const reason = `${placeLabel(directory)} ${verb} not answer within ${PATIENCE_MS / 1000} s${cure}`;
       throw new HotspareError("HS_VAULT_IO", { action: "read", name: "its identity", reason });
     }
     return await use({ vault, directory, identity });
