@@ -47,6 +47,8 @@ interface ImportOptions extends ConfigOption, JsonOption, PoolOption {
   readonly dryRun?: true;
 }
 
+const SPACES = "spaces";
+
 interface Place {
   readonly config: Config;
   readonly pool: PoolConfig;
@@ -83,7 +85,7 @@ async function run(file: string, options: ImportOptions, context: CommandContext
   const pool = config.pools.find((found) => found.id === id);
   assert(pool !== undefined, "the chosen pool is configured");
   if (pool.run !== null && options.app === undefined) {
-    const reason = `the pool runs a server. Put the files of that into ${pool.data} on the host that shall begin the pool`;
+    const reason = `the pool runs a server. Put the files of that into ${pool.data} on the host that shall begin the pool. If the file is of another server or application, first give that a pool of its own`;
     throw new HotspareError("HS_IMPORT_REFUSED", { file, pool: id, reason });
   }
   const source = new SourceFile(file, id);
@@ -99,6 +101,10 @@ async function run(file: string, options: ImportOptions, context: CommandContext
   } catch (error) {
     // They may explain a refusal. If the import succeeds, the application has mended them.
     const isRefused = isHotspareError(error) && ["HS_IMPORT_REFUSED", "HS_SCHEMA_REFUSED"].includes(error.code);
+    if (isRefused && !options.json && (options.app ?? pool.app) === SPACES)
+      context.warn(
+        `Pool ${id} runs spaces, the default application. If the file is of your own, first ${giveApp(config, id, "./app.ts")}.`,
+      );
     const lines = isRefused && !options.json ? problems.flatMap(problemLines) : [];
     if (lines.length > 0)
       context.warn("The file's own schema has these problems, which your application may have mended:");
@@ -241,8 +247,14 @@ function tell(
   }
   const { slot, lsn, epoch } = published;
   context.print(`pool ${pool.id} has ${rows} rows: slot ${slot}, LSN ${lsn}, epoch ${epoch}, with a checkpoint`);
+  const own = options.app === undefined ? pool.app : appName(options.app);
+  if (own !== pool.app && pool.run === null)
+    context.print(`First: ${giveApp(place.config, pool.id, own)}, because its hosts would run ${pool.app}`);
   context.print(`Next: ${nextStep(place.config.file, host.id)}`);
 }
+
+const giveApp = ({ file }: Config, pool: PoolId, app: string): string =>
+  `write { id: ${pool}, app: ${app} } under pools in ${file}`;
 
 /** Returns how people start the host that has imported. */
 export const nextStep = (file: string, host: string): string =>

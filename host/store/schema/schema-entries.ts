@@ -77,7 +77,7 @@ function refuseTwice(entries: readonly SchemaEntry[]): void {
 
 function refuseChange(id: string, hash: string, position: number, entries: readonly SchemaEntry[]): void {
   const found = entries.find((entry) => entry.id === id);
-  if (!found) throw new HotspareError("HS_SCHEMA_UNKNOWN", { id, solution: solutionOf(id, position, entries.length) });
+  if (!found) throw new HotspareError("HS_SCHEMA_UNKNOWN", { id, solution: solutionOf(id, position, entries) });
   if (entries[position] !== found) {
     throw refused(id, `it ran as number ${position + 1}; new entries go to the end, old ones keep their order`);
   }
@@ -88,8 +88,8 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
   }
 }
 
-/** An application that does not know even the first entry is no older one. `count`: how many entries it has. */
-function solutionOf(id: string, position: number, count: number): string {
+/** An application that does not know even the first entry is no older one. */
+function solutionOf(id: string, position: number, entries: readonly SchemaEntry[]): string {
   if (id.startsWith(IMPORT_MARK)) return "run the same import again";
   if (id.startsWith("hotspare-program-"))
     return "the pool belongs to a server: give it `run` and `data` again, or start `hotspare up` with --run and --data";
@@ -97,8 +97,10 @@ function solutionOf(id: string, position: number, count: number): string {
   const own =
     "give this one a pool of its own, such as pools: [{ id: mine, app: ./app.ts }], or a standalone host another --data folder";
   if (id.startsWith("spaces-")) return `the pool belongs to spaces, the default application; ${own}`;
+  if (entries[0]?.id.startsWith("spaces-"))
+    return "this host runs spaces, the default application. Name the application that has made this pool as its `app` in the configuration, and keep the pool's id";
   const likely =
-    count === 0
+    entries.length === 0
       ? "it exports no schema. Write `export const schema`"
       : "restore the entry if it was removed or renamed";
   return `${likely}, or, if the pool belongs to another application, ${own}`;

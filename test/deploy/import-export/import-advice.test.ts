@@ -109,3 +109,10 @@ it("import --schema names a trigger that may not fill a full-text table as it do
   expect(out).toContain("trigger bad: it fills a full-text table or R-Tree from a query");
   expect(out).not.toContain("trigger good:");
 });
+
+it("import says that the pool runs spaces, when it refuses and when it takes the schema of another application", async () => {
+  const refused = await pool.run("import", pool.path("source.db"));
+  expect([refused.code, refused.err]).toEqual([65, expect.stringContaining("Pool main runs spaces")]);
+  const { out } = await importFile("source.db", "--without", "f");
+  expect(out).toContain(`First: write { id: main, app: ${pool.path("app.mjs")} } under pools in ${pool.file}`);
+});

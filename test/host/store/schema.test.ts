@@ -61,6 +61,13 @@ describe("the schema's entries", () => {
     expect(replicas.standby.schema).toEqual(["a", "c", "d"]);
   });
 
+  it("that spaces does not know ask for the pool's application, and not for a new pool", () => {
+    using replicas = new Replicas([A]);
+    expect(() => replicas.migrate([entry("spaces-1", "create table s (id integer primary key)")])).toThrow(
+      "keep the pool's id",
+    );
+  });
+
   it("wait in their order behind one that needs a newer record format", () => {
     const entries = [A, { ...B, records: 2 }, entry("c", "create table c (id integer primary key)")];
     using replicas = new Replicas(entries);
