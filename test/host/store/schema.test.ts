@@ -61,7 +61,7 @@ describe("the schema's entries", () => {
     expect(replicas.standby.schema).toEqual(["a", "c", "d"]);
   });
 
-  it("that spaces does not know ask for the pool's application, and not for a new pool", () => {
+  it("make spaces ask for the pool's application, and not for a new pool", () => {
     using replicas = new Replicas([A]);
     expect(() => replicas.migrate([entry("spaces-1", "create table s (id integer primary key)")])).toThrow(
       "keep the pool's id",
