@@ -223,6 +223,10 @@ test("backup adopt refuses the folder in which the original runs its server, and
   const args = [MAIN, "backup", "adopt", backups, "--yes", "--no-start", "--config", config];
   expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/in use by a host of another cluster/);
   expect(existsSync(config)).toBe(false);
+  const inPlace = [...args.slice(0, -1), nodes.config];
+  expect(() => execFileSync(process.execPath, inPlace, { stdio: "pipe" })).toThrow(
+    /has served pool main, .* empty folder/,
+  );
 });
 
 test("restore writes no copy into the folder of a server", async () => {

@@ -4,9 +4,10 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
-import { parseConfigText } from "../../../shared/config/load-config.ts";
+import { loadConfig, parseConfigText } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { readConfigCopy } from "../../../host/backup/config-copy.ts";
 import type { BackupPlace } from "../../../host/backup/open-place.ts";
@@ -60,6 +61,7 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     const old = await readConfigCopy(backup);
     const file = placeOf(options.config, old);
     const spans = await spansOf(backup, place.to, context);
+    refuseServed(file, spans, context);
     for (const { pool, untilMs } of spans) {
       const until = untilMs === null ? "its beginning" : formatTime(untilMs);
       print(`pool ${pool}: complete until ${until}. Later writes are lost.`);
@@ -94,8 +96,18 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
   const stop = (): void => void up.kill("SIGTERM");
   const signals = onStopSignals(context.clock, { stop, abort: stop });
   const [code] = await once(up, "exit").finally(signals.end);
-  if (code !== 0)
-    throw new HotspareError("HS_NODE_ENDED", { node: "hotspare up", reason: `it ended with ${code}`, file });
+  if (code === 0) return;
+  const message = `The cluster is made, but hotspare up ended with ${code}. When the error above is repaired, run: ${commandLine("hotspare", ...command)}`;
+  throw new HotspareError("HS_NODE_ENDED", { node: "hotspare up", reason: `it ended with ${code}`, file }, { message });
+}
+
+/** Its hosts would find a vault that is older than their data. An interrupted run has started no host, and may go on. */
+function refuseServed(file: string, spans: readonly BackupSpan[], { env }: CommandContext): void {
+  const hosts = existsSync(file) ? loadConfig(file, env).hosts : [];
+  const served = spans.find(({ pool }) => hosts.some(({ data }) => existsSync(join(data, "pools", pool))));
+  if (served === undefined) return;
+  const reason = `${file} is a cluster that has served pool ${served.pool}, and backup adopt makes a new one. Run it in an empty folder. To take this cluster back to an earlier state, see docs/backup.md, Getting an earlier state`;
+  throw new HotspareError("HS_USAGE", { reason });
 }
 
 /** The key burns with the site, so it comes from where the operator has stored it. */
