@@ -184,5 +184,6 @@ function summary({ pool, role, serving, fence, slot, lsn, lagMs, unfit, alarm, t
     ...(untried !== undefined && { untried }),
     ...(thread.schemaProblem !== undefined && { schemaProblem: thread.schemaProblem }),
     ...(thread.shortage !== undefined && { shortage: thread.shortage }),
+    ...(thread.otherHistory !== undefined && { otherHistory: thread.otherHistory }),
   };
 }

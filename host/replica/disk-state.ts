@@ -3,6 +3,8 @@
  * aside that differ from the history. It sets a damaged file aside at once: the journal and the checkpoints have all
  * its data.
  */
+import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import { isHotspareError, type HotspareError } from "../../shared/errors.ts";
 import type { PoolId, Sha256 } from "../../shared/ids.ts";
@@ -33,11 +35,13 @@ export class DiskState implements LocalState {
   readonly #options: DiskStateOptions;
   #store: Store;
   #restored: StateHash | null = null;
+  #otherHistory: string | null;
 
   /** Opens the existing copy, or begins with an empty one. @throws {HotspareError} HS_DATA_UNSUITABLE */
   constructor(options: DiskStateOptions) {
     this.#options = options;
     options.folder.sweep();
+    this.#otherHistory = options.folder.otherHistory();
     this.#store = this.#openCurrent();
   }
 
@@ -47,6 +51,13 @@ export class DiskState implements LocalState {
 
   get restored(): StateHash | null {
     return this.#restored;
+  }
+
+  get otherHistory(): string | null {
+    const known = this.#otherHistory;
+    if (known !== null && !existsSync(known))
+      this.#otherHistory = existsSync(dirname(known)) ? this.#options.folder.otherHistory() : null;
+    return this.#otherHistory;
   }
 
   async restore({ atLeast, origin, aside, signal }: RestoreRequest): Promise<RestoreOutcome> {
@@ -128,6 +139,7 @@ export class DiskState implements LocalState {
 
   #setAside(reason: string): void {
     const kept = this.#options.folder.setAside(reason);
+    this.#otherHistory = this.#options.folder.otherHistory();
     this.#options.log.warn({ reason, kept }, "the local copy differs from the journal and is kept aside");
   }
 

@@ -17,6 +17,8 @@ export interface LocalState {
   readonly store: Store;
   /** The checkpoint from which this process restored the copy; `null`: it did not. */
   readonly restored: StateHash | null;
+  /** The folder of an earlier copy with records that the vault does not have, until people move it away; `null`: none. */
+  readonly otherHistory: string | null;
 
   /**
    * Installs the newest valid checkpoint at or beyond `atLeast`. The old copy serves local reads until the new one is

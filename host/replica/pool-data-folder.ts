@@ -14,10 +14,11 @@
  * an old write-ahead log. After a crash either the old or the new generation is current, never a mixture.
  */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { assert } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { syncPath } from "../../shared/live-config/durable-file.ts";
+import { linesIn } from "../../shared/local-files.ts";
 
 export interface Generation {
   readonly number: number;
@@ -30,6 +31,8 @@ export interface Generation {
 const ASIDE_KEPT = 2;
 const NUMBER = /^[1-9]\d{0,8}$/;
 const ASIDE = /^aside-([1-9]\d{0,8})$/;
+/** Reasons that say that the vault has other records than those which the copy had applied. */
+const OTHER_HISTORY = /^slot \d+ follows \w+, not |differs from the one in the vault/;
 const POINTER = "current";
 
 /** Returns the folder in which a host keeps the data of a pool's server ready. */
@@ -114,6 +117,13 @@ export class PoolDataFolder {
     return aside;
   }
 
+  /** Returns the oldest copy aside that has records which the vault does not have; `null`: there is none. */
+  otherHistory(): string | null {
+    const numbers = this.#numbers(ASIDE).toSorted((one, other) => one - other);
+    const folders = numbers.map((number) => join(this.#folder, `aside-${number}`));
+    return folders.find((folder) => OTHER_HISTORY.test(linesIn(join(folder, "reason.txt"))[0] ?? "")) ?? null;
+  }
+
   /**
    * Removes what a crash or a restore left behind: unused generations and old copies kept aside. Do not call it during
    * a restore.
@@ -127,7 +137,9 @@ export class PoolDataFolder {
 
   #sweepAside(): void {
     const asides = this.#numbers(ASIDE).toSorted((one, other) => other - one);
-    for (const number of asides.slice(ASIDE_KEPT)) this.#remove(`aside-${number}`);
+    // That one may be the last copy of acknowledged writes.
+    const kept = basename(this.otherHistory() ?? "");
+    for (const number of asides.slice(ASIDE_KEPT)) if (`aside-${number}` !== kept) this.#remove(`aside-${number}`);
   }
 
   #generation(number: number): Generation {

@@ -338,12 +338,14 @@ export class Replica implements PoolAccess {
 
   report(now: number): PoolReport {
     const { work, untried, entriesMs } = this.#effects;
+    const { otherHistory } = this.#options.localState;
     const state = {
       ...reportOf(this.#state, now, this.copyFault),
       ...workOf(work, now),
       ...(untried !== null && { untried }),
       ...(entriesMs !== null && { entriesMs }),
       ...(this.shortage !== null && { shortage: this.shortage }),
+      ...(otherHistory !== null && { otherHistory }),
     };
     const { problem, program = null, obstacle = null } = this.#primaryTask;
     const unusable = this.serving || state.unfit !== null ? null : this.#effects.copy.obstacle;

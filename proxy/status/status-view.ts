@@ -193,6 +193,7 @@ export const ProbeBody = Type.Object({
       workerProblem,
       schemaProblem: ofPool.schemaProblem,
       shortage: ofPool.shortage,
+      otherHistory: ofPool.otherHistory,
       unfit: Type.Optional(unfit),
       epoch: Type.Number(),
       /** For the pool's own thread; absent or `null`: the pool runs on the main thread. */

@@ -75,6 +75,8 @@ export const PoolReport = Type.Object({
   program: Type.Optional(ProgramReport),
   /** Why this host should not serve while another one can: a disk is nearly full. Absent: there is room, or an older host. */
   shortage: Type.Optional(Text),
+  /** The folder of an earlier copy with records that the vault does not have. Absent: there is none, or an older host. */
+  otherHistory: Type.Optional(Text),
   /** Why this primary refuses every write, with an error code; absent: it does not, or an older host does not say. */
   writesRefused: Type.Optional(Text),
   /** From a primary whose clock was set since it began to serve: so much later is it now than the dates of its commits. */

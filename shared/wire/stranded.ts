@@ -27,6 +27,7 @@ interface Alarmed {
   readonly workerProblem?: string | undefined;
   readonly program?: ProgramReport | undefined;
   readonly shortage?: string | undefined;
+  readonly otherHistory?: string | undefined;
   readonly work?: Work | undefined;
   readonly untried?: string | undefined;
   readonly jobs?: JobReport | undefined;
@@ -36,6 +37,9 @@ interface Alarmed {
 const NOTED_MS = 2000;
 const COMES_LAST = "Other hosts come first at a takeover";
 
+/** Before the folder of that copy. */
+export const OTHER_HISTORY = "writes that this host had are not in the vault any more. It keeps them in";
+
 function failureOf(pool: string, program: ProgramReport | undefined): readonly string[] {
   const text = failureText({ program }, "here");
   return text === null ? [] : [`${pool}: ${text}. ${COMES_LAST}`];
@@ -44,13 +48,27 @@ function failureOf(pool: string, program: ProgramReport | undefined): readonly s
 /** Returns all problems that a host reports for its pools, and what delays it. */
 export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
   pools.flatMap(
-    ({ pool, serving, alarm, stranded = [], schemaProblem, workerProblem, jobs, work, untried, program, shortage }) => [
+    ({
+      pool,
+      serving,
+      alarm,
+      stranded = [],
+      schemaProblem,
+      workerProblem,
+      jobs,
+      work,
+      untried,
+      program,
+      shortage,
+      otherHistory,
+    }) => [
       ...(work === undefined || work.forMs < NOTED_MS ? [] : [`${pool}: it ${workText(work)}`]),
       ...(untried === undefined ? [] : [`${pool}: ${untried}`]),
       ...(schemaProblem === undefined ? [] : [`${pool}: it cannot take over: ${schemaProblem}`]),
       ...(alarm === null ? [] : [`${pool}: ${alarm}`]),
       // The alarm of a full disk says more.
       ...(shortage === undefined || alarm !== null ? [] : [`${pool}: ${shortage}. ${COMES_LAST}`]),
+      ...(otherHistory === undefined ? [] : [`${pool}: ${OTHER_HISTORY} ${otherHistory}`]),
       ...stranded.map((one) => `${pool}: ${strandedText(one)}`),
       ...(workerProblem === undefined ? failureOf(pool, program) : [`${pool}: ${workerProblem}`]),
       // That of a primary is a remark on its pool.

@@ -1,5 +1,6 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
+import { OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
 import { namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
@@ -19,7 +20,13 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
     const wrong = nodeRemarks({ quarantined, configProblem, protocol, hanging, alarms: own });
     return wrong.length === 0
       ? []
-      : [{ id: node.id, detail: wrong.join("; "), lines: [...nodeLines(node), ...roomLines(node.id, own)] }];
+      : [
+          {
+            id: node.id,
+            detail: wrong.join("; "),
+            lines: [...nodeLines(node), ...roomLines(node.id, own), ...historyLines(node.id, own)],
+          },
+        ];
   });
   // What several nodes report alike has one cause, such as an error in the application.
   const look = step("See what is wrong, and how to solve it.", "", "hotspare doctor");
@@ -75,6 +82,14 @@ function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | Pr
     ...(quarantined ? [warning("clocks", distrusts, setClockOf(`the machine of ${id}`), links)] : []),
   ];
 }
+
+const HISTORY_CURE =
+  "compare that copy with the pool, and then move its folder out of the data folder. See docs/troubleshooting.md, When the vault has lost writes";
+
+const historyLines = (id: string, alarms: readonly string[]): readonly FindingLine[] =>
+  alarms.flatMap((alarm) =>
+    alarm.includes(OTHER_HISTORY) ? [warning("pools", `${id}, pool ${alarm}`, HISTORY_CURE)] : [],
+  );
 
 const UNTRIED_CURE =
   "make the room that it names on that machine; the host tries again by itself. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";

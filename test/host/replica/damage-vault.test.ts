@@ -134,6 +134,13 @@ describe("after the vault was rolled back to an older copy,", () => {
     const aside = readdirSync(join(cluster.folder, "host-a", "pools", POOL)).filter((name) => name.startsWith("aside"));
     expect(aside).toHaveLength(1);
     expect(existsSync(join(cluster.folder, "host-a", "pools", POOL, aside[0] ?? "", "reason.txt"))).toBe(true);
+    const kept = join(cluster.folder, "host-a", "pools", POOL, aside[0] ?? "");
+    expect([a.report(0).otherHistory, c.report(0).otherHistory]).toEqual([kept, undefined]);
+    await a.stop();
+    const again = await cluster.start("host-a");
+    expect(again.report(0).otherHistory).toBe(kept);
+    rmSync(kept, { recursive: true });
+    expect(again.report(0).otherHistory).toBeUndefined();
   });
 
   test("a host with exactly the state of the copy goes on normally", async () => {

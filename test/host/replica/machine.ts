@@ -145,6 +145,7 @@ export class Machine implements Vault, Clock {
 
 /** A local copy in one file, without checkpoints. `wishes` records the requested restores. */
 export class FileCopy implements LocalState {
+  readonly otherHistory = null;
   readonly #file: string;
   readonly wishes: RestoreRequest[] = [];
   readonly restored = null;

@@ -109,3 +109,16 @@ test("an unused generation can be discarded, and the one in use never", () => {
   expect(readdirSync(inside()).sort()).toEqual(["1", "current"]);
   expect(() => folder.discard(first)).toThrow("in use");
 });
+
+test("the first copy with records that the vault has lost outlives any number of later ones", () => {
+  const kept = [
+    "a page is damaged",
+    "slot 7 follows 5bac, not fffe",
+    ...Array.from({ length: 4 }, () => "slot 9 follows 87c9, not f9cb"),
+  ].map((reason) => {
+    folder.switchTo(fill(folder.create(), reason));
+    return folder.setAside(reason) ?? "";
+  });
+  expect(kept.map((one) => existsSync(one))).toEqual([false, true, false, false, true, true]);
+  expect(folder.otherHistory()).toBe(kept[1]);
+});

@@ -300,6 +300,15 @@ describe("the status page begins with", () => {
     expect(first(world)).toMatchObject({ headline: "The disk of host-b is nearly full." });
   });
 
+  test("the host that keeps writes which the vault has lost, although all pools are served", () => {
+    const world = followed().after(100);
+    world.heard(B, report(B, { fence: fence(A, 1), otherHistory: "/data/pools/main/aside-1" }));
+    expect(first(world)).toMatchObject({
+      headline: "host-b needs a look.",
+      lines: [{ text: expect.stringMatching(/not in the vault any more.*aside-1$/) }],
+    });
+  });
+
   test("the advice to distribute a new CA, and not to replace the certificate that it has signed", () => {
     const status = statusOf(followed());
     const certificates = [{ reason: "tls.control.cert: another CA has signed the new certificate", isRejected: false }];
