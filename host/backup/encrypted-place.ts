@@ -116,7 +116,9 @@ export class EncryptedPlace implements OpenedVault {
       return await use(decrypter);
     } catch (error) {
       const reason = `it cannot be decrypted with the keys of this machine: ${reasonOf(error)}`;
-      throw new HotspareError("HS_BACKUP_DAMAGED", { name, reason }, { cause: error });
+      const message = `This is not the key of that backup: ${name} was encrypted with another one. Name the file that the cluster had, with all its lines`;
+      const told = reason.includes("no identity matched") && { message };
+      throw new HotspareError("HS_BACKUP_DAMAGED", { name, reason }, { cause: error, ...told });
     }
   }
 

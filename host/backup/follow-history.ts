@@ -12,7 +12,7 @@ import type { Vault } from "../../shared/vault/vault.ts";
 import type { SkippedCheckpoint } from "../checkpoint/restore-checkpoint.ts";
 import { initialReplica, stepReplica } from "../core/replica/step.ts";
 import type { Alarm, Effect, ReplicaEvent, ReplicaState, StepInputs, ReplicaSettings } from "../core/replica/state.ts";
-import type { Step, JournalListing } from "../core/replica/journal-listing.ts";
+import type { Step, JournalListing, RecordRange } from "../core/replica/journal-listing.ts";
 import { JournalReader } from "../vault/journal-reader.ts";
 import { openStore } from "../store/sqlite-store.ts";
 import type { Store } from "../store/store.ts";
@@ -42,6 +42,7 @@ export interface Followed {
 }
 
 const TICK_MS = 20;
+const UNREADABLE_MS = 3000;
 const NOBODY = "0".repeat(32);
 /** Inputs for a takeover, which never begins here. */
 const SEED: StepInputs = { id: NOBODY as RecordId, origin: NOBODY as OriginId, wallMs: 0 };
@@ -62,6 +63,8 @@ class Following {
   /** Slot of the head at the beginning. */
   #target: Slot | null = null;
   #files = 0;
+  /** The last record that could not be read. */
+  #unreadable: { readonly at: number; readonly sinceMs: number } | null = null;
   #began: CheckpointId | null = null;
   #records = 0;
   /** Whether it begins with the first record. */
@@ -126,7 +129,7 @@ class Following {
         return { type: "listed", call: effect.call, listing: usable, reason: "" };
       }
       case "read":
-        return { type: "read", call: effect.call, range: await this.#reader.read(effect.from, effect.to) };
+        return { type: "read", call: effect.call, range: await this.#read(effect.from, effect.to) };
       case "apply":
         return this.#apply(effect.call, effect.steps);
       case "restore":
@@ -139,6 +142,18 @@ class Following {
       case "answer-order":
         return assertNever(effect.type);
     }
+  }
+
+  /** A standby tries a record again for ever. A person waits here, perhaps with the wrong key. */
+  async #read(from: Slot, to: Slot): Promise<RecordRange> {
+    const { pool, clock } = this.#options;
+    const range = await this.#reader.read(from, to);
+    const reason = range.stop?.type === "unreadable" ? range.stop.reason : null;
+    if (reason === null) return range;
+    const at = from + range.records.length;
+    if (this.#unreadable?.at !== at) this.#unreadable = { at, sinceMs: clock.monotonicMs() };
+    else if (clock.monotonicMs() - this.#unreadable.sinceMs >= UNREADABLE_MS) throw failed(pool, reason);
+    return range;
   }
 
   #apply(call: number, steps: readonly Step[]): ReplicaEvent {

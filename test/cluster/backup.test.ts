@@ -98,6 +98,11 @@ test("hosts are killed while backups are made: each acknowledged write is in the
     ["sql", "select 'main' as pool"],
   ])
     expect(await nodes.command(...words, ...key)).toContain("main");
+  const wrong = join(nodes.folder, "wrong.key");
+  execFileSync(process.execPath, [MAIN, "backup", "key", wrong]);
+  await expect(nodes.command("sql", "select 1", "--from", carried, "--key", wrong)).rejects.toThrow(
+    "not the key of that backup",
+  );
   readWithoutConfiguration(join(nodes.folder, "laptop"), key, ids);
   await prove(nodes, copy);
   await adopt(nodes, copy, ids);
