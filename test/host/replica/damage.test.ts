@@ -117,6 +117,7 @@ function newer(at: number): Buffer {
 const lentCopy = (store: Store): LocalState => ({
   store,
   restored: null,
+  otherHistory: null,
   restore: () => Promise.resolve({ type: "none", head: store.head, reason: "there is no checkpoint" }),
   close: () => Promise.resolve(),
 });
