@@ -1,8 +1,9 @@
 /** `hotspare vault verify`: reads and verifies everything in the vault. */
 import type { Command } from "commander";
-import type { Config } from "../../../shared/config/settings/config.ts";
 import {
-  configuredCommand,
+  withConfig,
+  withExample,
+  withJson,
   withPool,
   type CommandContext,
   type CommandOptions,
@@ -12,7 +13,7 @@ import { listLines } from "../../../host/backup/backup-line.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
-import { backupPlaceOf, keyOption, withBackup } from "../vault-reader/open-backup.ts";
+import { backupPlaceOf, configIfNeeded, keyOption, withBackup } from "../vault-reader/open-backup.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { withVault, type OpenVault, type VaultChoice } from "../vault-reader/open-vault.ts";
@@ -36,10 +37,13 @@ export function registerVaultVerify(group: Command, context: CommandContext): vo
     .option("--host <host>", "use this host's mount point")
     .option("--from <place>", "a backup in place of the vault: its folder, or s3://bucket/prefix")
     .addOption(keyOption());
-  configuredCommand(withPool(command), context, run, "hotspare vault verify --config hotspare.yaml");
+  withExample(withJson(withConfig(withPool(command), context)), "hotspare vault verify --config hotspare.yaml").action(
+    async () => run(command.optsWithGlobals<VerifyOptions>(), context),
+  );
 }
 
-async function run(config: Config, options: VerifyOptions, context: CommandContext): Promise<void> {
+async function run(options: VerifyOptions, context: CommandContext): Promise<void> {
+  const config = configIfNeeded(options, context);
   const spinner = new Spinner(context, "reading the vault");
   const progress = (...step: readonly [string, number, number]): void => spinner.progress(...step);
   const verifyAll = async ({ vault }: OpenVault): Promise<PoolVerification[]> => {
@@ -50,9 +54,9 @@ async function run(config: Config, options: VerifyOptions, context: CommandConte
   };
   const { from } = options;
   const verifying =
-    from === undefined
+    from === undefined && config !== null
       ? withVault(config, { ...options, clock: context.clock }, verifyAll)
-      : withBackup(backupPlaceOf(config, from, options.key), context, (backup) =>
+      : withBackup(backupPlaceOf(config, from ?? "", options.key), context, (backup) =>
           verifyLines(backup, options.pool, progress),
         );
   const pools = await verifying.finally(() => spinner.end());
