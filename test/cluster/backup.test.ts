@@ -113,6 +113,7 @@ function readWithoutConfiguration(cwd: string, from: readonly string[], ids: rea
   const hotspare = (...words: readonly string[]) =>
     spawnSync(process.execPath, [MAIN, ...words, ...from], { cwd, encoding: "utf8" });
   expect(hotspare("backup", "list").stdout).toContain("main");
+  expect(hotspare("vault", "verify").stdout).toContain("no problems");
   expect(hotspare("sql", "select 'read' as what").stdout).toContain("read");
   expect(hotspare("restore", "--to", "a.db").status).toBe(0);
   const restored = idsIn(join(cwd, "a.db"));
@@ -228,6 +229,12 @@ test("backup adopt refuses the folder in which the original runs its server, and
   const args = [MAIN, "backup", "adopt", backups, "--yes", "--no-start", "--config", config];
   expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/in use by a host of another cluster/);
   expect(existsSync(config)).toBe(false);
+  const made = ["--yes", "--config", join(nodes.folder, "made", "hotspare.yaml")];
+  execFileSync(process.execPath, [MAIN, "init", ...made]);
+  expect(String(execFileSync(process.execPath, [MAIN, "backup", "adopt", backups, "--no-start", ...made]))).toContain(
+    "lets pool main run spaces, but its data is of exec node",
+  );
+  expect(await nodes.command("invite")).toContain("No other machine reaches 127.0.0.1:");
   const inPlace = [...args.slice(0, -1), nodes.config];
   expect(() => execFileSync(process.execPath, inPlace, { stdio: "pipe" })).toThrow(
     /has served pool main, .* empty folder/,

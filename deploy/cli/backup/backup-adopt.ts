@@ -20,7 +20,14 @@ import { refuseClaimedData } from "../run/server-data-lock.ts";
 import { readPort } from "../init/read-port.ts";
 import { initCluster } from "../init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluster.ts";
-import { NEW_CONFIG, withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
+import {
+  INSTALLED,
+  NEW_CONFIG,
+  withConfig,
+  withExample,
+  type CommandContext,
+  type ConfigOption,
+} from "../terminal/command.ts";
 import { confirm, type YesOption } from "../terminal/confirm.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
@@ -61,7 +68,10 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     const old = await readConfigCopy(backup);
     const file = placeOf(options.config, old);
     const spans = await spansOf(backup, place.to, context);
-    refuseServed(file, spans, context);
+    if (options.config === NEW_CONFIG && existsSync(INSTALLED))
+      context.warn(`this makes a cluster beside the one in ${INSTALLED}. To fill that one, add --config ${INSTALLED}`);
+    const kept = existsSync(file) ? loadConfig(file, context.env) : null;
+    if (kept !== null) refuseServed(kept, spans);
     for (const { pool, untilMs } of spans) {
       const until = untilMs === null ? "its beginning" : formatTime(untilMs);
       print(`pool ${pool}: complete until ${until}. Later writes are lost.`);
@@ -69,12 +79,14 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     const ports = options.port === undefined ? DEFAULT_PORTS : portBlock(options.port);
     const pools = asCopyOf(original, withPoolsOf(old, localClusterText(ports)));
     const template = hadVaultKey(old) ? withVaultKey(pools, place.key) : pools;
-    const adopted = parseConfigText(template, file, context.env);
+    const saved = parseConfigText(template, file, context.env);
+    const adopted = kept ?? saved;
+    if (old !== null) for (const line of otherPrograms(adopted, saved)) print(line);
     // A pool keeps the path of its `data`, so writes to the copy would reach the original.
     refuseClaimedData(adopted, "adopt the backup on another machine");
     for (const { pool } of spans.filter((span) => adopted.pools.every(({ id }) => id !== span.pool)))
       print(
-        `pool ${pool} is copied, but the saved configuration lacks it. To serve it, run hotspare pool add ${pool} with its --app and --route`,
+        `pool ${pool} is copied, but ${kept === null ? "the saved configuration" : file} lacks it. To serve it, run hotspare pool add ${pool} with its --app and --route`,
       );
     for (const { id, run: server } of adopted.pools)
       if (server !== null)
@@ -88,6 +100,7 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
   if (config === null) return print("Nothing was created.");
   const { file, copyOf } = config;
   if (copyOf !== null) print(`${copyText(copyOf)} until: ${commandLine("hotspare", "resume", "--config", file)}`);
+  if (file === INSTALLED) return print("Ready. Next: start the hosts and the proxies on all machines");
   const command = ["up", "--folder", dirname(file)];
   if (!options.start) return print(`Ready. Next: hotspare ${command.join(" ")}`);
   const [launcher = ""] = process.argv.slice(1);
@@ -102,13 +115,22 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
 }
 
 /** Its hosts would find a vault that is older than their data. An interrupted run has started no host, and may go on. */
-function refuseServed(file: string, spans: readonly BackupSpan[], { env }: CommandContext): void {
-  const hosts = existsSync(file) ? loadConfig(file, env).hosts : [];
+function refuseServed({ file, hosts }: Config, spans: readonly BackupSpan[]): void {
   const served = spans.find(({ pool }) => hosts.some(({ data }) => existsSync(join(data, "pools", pool))));
   if (served === undefined) return;
   const reason = `${file} is a cluster that has served pool ${served.pool}, and backup adopt makes a new one. Run it in an empty folder. To take this cluster back to an earlier state, see docs/backup.md, Getting an earlier state`;
   throw new HotspareError("HS_USAGE", { reason });
 }
+
+/** A configuration that is there stays as it is. */
+const otherPrograms = ({ file, pools }: Config, saved: Config): readonly string[] =>
+  pools.flatMap(({ id, run: server, app }) => {
+    const before = saved.pools.find((one) => one.id === id);
+    const [now, then] = [server ?? app, before?.run ?? before?.app];
+    return then === undefined || then === now
+      ? []
+      : [`${file} lets pool ${id} run ${now}, but its data is of ${then}. Correct that, unless it is the same program`];
+  });
 
 /** The key burns with the site, so it comes from where the operator has stored it. */
 async function keyOf(

@@ -12,7 +12,7 @@ import { INSTALLED, type CommandContext, type CommandOptions } from "../terminal
 import { commandLine } from "../terminal/command-line.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { formatJoinToken } from "./join-token.ts";
-import { formatAddress } from "../../../shared/net/address.ts";
+import { formatAddress, isLoopback } from "../../../shared/net/address.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 
 interface InviteOptions extends CommandOptions {
@@ -42,6 +42,10 @@ async function run(client: ClusterClient, options: InviteOptions, context: Comma
   context.print(`On the new machine, within ${formatDuration(lifeMs)}:
   ${joinCommand(`${address} --token ${token} --id <name> --listen <address> --control <address>`, "<name>", client.config)}
 The token works once, and gives access to the cluster's secret. Keep it to yourself.`);
+  if (isLoopback(host.control.host))
+    context.print(
+      `No other machine reaches ${address}, so the new node must run on this one. docs/install.md makes a cluster of several machines.`,
+    );
 }
 
 /**
