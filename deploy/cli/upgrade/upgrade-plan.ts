@@ -74,7 +74,13 @@ export function planUpgrade(
   const old = members.filter(({ program = own.program }) => program !== own.program);
   const restarts = old.map(({ id }) => ({ type: "member", node: id }) as const);
   const hosts = nodes.flatMap(({ id, kind }) => (kind === "host" ? [id] : []));
-  const updates = byMachine([...updateSteps(nodes, own), ...restarts], machines, hosts);
+  // The cluster lacks such a host until then.
+  const isOut = ({ type, node: id }: NodeStep): boolean =>
+    type === "update" &&
+    nodes.some((node) => node.id === id && servedBy(node).length === 0 && node.pools.some(isTooOldFor));
+  const updates = byMachine([...updateSteps(nodes, own), ...restarts], machines, hosts).toSorted(
+    (one, other) => Number(isOut(other)) - Number(isOut(one)),
+  );
   const helpers = nodes.filter((node) => node.hasOldHelper).map(({ id }) => ({ type: "helper", node: id }) as const);
   const steps = [...updates, ...helpers, ...pools.flatMap((pool) => finishStep(pool, own))];
   const [next = null] = steps;
@@ -133,7 +139,7 @@ function updateSteps(nodes: readonly NodeVersions[], own: OwnVersions): readonly
 const mayTakeLong = ({ entriesMs, untried, work }: PoolReport): boolean => (entriesMs ?? untried ?? work) !== undefined;
 
 /** The pool is written in a version that the host's program cannot read: the new program is the cure. */
-const isTooOldFor = ({ alarm }: PoolReport): boolean => alarm?.startsWith("HS_VAULT_FORMAT") === true;
+export const isTooOldFor = ({ alarm }: PoolReport): boolean => alarm?.startsWith("HS_VAULT_FORMAT") === true;
 
 /** The versions of a silent node are unknown. */
 function isOlder({ program, protocol, records }: NodeVersions, own: OwnVersions): boolean {

@@ -6,7 +6,7 @@ import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { FORMATS } from "./format-table.ts";
 import type { NodeVersions } from "./node-versions.ts";
-import type { OwnVersions, UpgradePlan, UpgradeStep } from "./upgrade-plan.ts";
+import { isTooOldFor, type OwnVersions, type UpgradePlan, type UpgradeStep } from "./upgrade-plan.ts";
 
 export interface UpgradeShown {
   readonly own: OwnVersions;
@@ -66,6 +66,7 @@ function roleText({ id, kind, pools }: NodeVersions, { starting }: UpgradePlan):
 
 function remarkOn({ problem, node, kind, pools }: NodeVersions, own: OwnVersions): string {
   if (problem !== null) return problem;
+  if (pools.some(isTooOldFor)) return "its program is too old to read a pool";
   const trying = pools.find(({ untried }) => untried !== undefined);
   if (trying !== undefined) return `pool ${trying.pool}: ${trying.untried}`;
   return kind === "host" && node !== null && node !== own.node ? "another Node.js than here" : "";

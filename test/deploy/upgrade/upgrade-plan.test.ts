@@ -225,6 +225,11 @@ describe("the plan of an upgrade goes machine by machine", () => {
       step.type === "finish" ? [] : `${step.type === "member" ? "member " : ""}${step.node}`,
     );
 
+  test("a host that can no longer read its pool comes before the proxies of upgraded machines", () => {
+    const out = host("host-b", { alarm: "HS_VAULT_FORMAT: the local state has format version 2" }, OLD);
+    expect(order([primary("host-a", {}, { format: 2 }), out, ...proxies], [])[0]).toBe("host-b");
+  });
+
   test("a proxy and a member follow the host whose files they may share", () => {
     const members = [member("host-a", "0.1.9"), member("host-b", "0.1.9")];
     expect(order([primary("host-a", OLD), host("host-b", {}, OLD), ...proxies], members).join(", ")).toBe(

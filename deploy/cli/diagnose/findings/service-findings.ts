@@ -186,7 +186,9 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
       ? `do on the machine of ${host} what the message says; the host then goes on by itself`
       : alarm.startsWith("HS_RECORD_MISSING") && primary !== undefined
         ? `do not stop ${primary.host}, which has every write. Run hotspare checkpoint --pool ${pool} now`
-        : "see docs/errors.md for the code, and the host's log";
+        : alarm.startsWith("HS_VAULT_FORMAT")
+          ? `install the newest program on the machine of ${host}, and restart that host`
+          : "see docs/errors.md for the code, and the host's log";
   const follows = isBehind(alarm) ? [[trouble.behind(pool)]] : links.follows;
   return passingError(SUBJECT, `pool ${pool}: ${host} has stopped: ${alarm}`, mend, { ...links, follows });
 }
