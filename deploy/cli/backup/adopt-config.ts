@@ -10,7 +10,7 @@ import { effectiveConfig } from "../../../shared/live-config/effective-config.ts
 import { setKey, lockAndEditConfig } from "../../../shared/live-config/write-config.ts";
 import { editMembership } from "../../../shared/live-config/write-membership.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { copiedPools } from "./copied-data.ts";
+import { copiedPools, requireOwnServers } from "./copied-data.ts";
 import type { CopyChoice, OpenCopy } from "./open-copy.ts";
 
 const MAX_NAME = 63;
@@ -25,6 +25,7 @@ export async function adoptConfig(
   const { file, cluster } = config;
   const own = await withoutJoined(config, new RevisionLog(vault));
   copiedPools(own, isClone);
+  if (!isClone) requireOwnServers(own);
   const id = randomId<VaultId>(random);
   await lockAndEditConfig(file, env, (document) => {
     editMembership(document, config, own);

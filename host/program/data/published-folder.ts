@@ -293,6 +293,16 @@ export class PublishedFolder {
 /** Whether the host with that part for a pool has ever served it with this folder. */
 export const hasServedWith = (folder: string, data: string): boolean => isNamedIn(join(folder, OWN), data);
 
+/** Returns the folders with which the host with that part for a pool has served, as far as they are still the same ones; `null`: it has never served. */
+export function servedFolders(folder: string): readonly string[] | null {
+  const known = linesOf(join(folder, OWN));
+  const isSame = (path: string): boolean => {
+    const [device, inode] = namesIn(folder, path)[1]?.split(" ") ?? [];
+    return known.some((line) => line.startsWith(`${device} ${inode} `));
+  };
+  return known.length === 0 ? null : known.filter((line) => line.startsWith("/") && isSame(line));
+}
+
 /** Whether a file of a host names the folder, also if the project with both was renamed since. */
 export function isNamedIn(list: string, folder: string): boolean {
   const known = linesOf(list);

@@ -1,17 +1,30 @@
 /** `hotspare adopt` on files: which vaults it refuses, what it changes, and that an interrupted run can be repeated. */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
+import { programFolderOf } from "../../../host/replica/pool-data-folder.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import { requireOwnVault } from "../../../shared/formats/vault-home.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { NO_POOL_DECISIONS } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { RevisionLog } from "../../../shared/formats/revisions/revision-log.ts";
-import { parseNodeId, randomId, type RecordId } from "../../../shared/ids.ts";
+import { parseNodeId, parsePoolId, randomId, type RecordId } from "../../../shared/ids.ts";
 import { systemRandom } from "../../../shared/random.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { DirectoryVault } from "../../../shared/vault/directory/directory-vault.ts";
+import { NO_LARGE_FILES } from "../../host/program/no-large-files.ts";
 import { TestDirectory } from "../../shared/vault/test-vaults.ts";
 import { hotspare, type Shown } from "../console.ts";
 
@@ -173,3 +186,43 @@ test("resume removes the mark of a copy, and names the addresses that it takes",
     out: expect.stringContaining("Nothing rests") as string,
   });
 });
+
+test.each([
+  {
+    what: "has the same folder",
+    run: "true",
+    data: "../shared",
+    isNoted: true,
+    said: "which is the data of the original",
+  },
+  {
+    what: "may have the same folder",
+    run: "true",
+    data: "../shared",
+    isNoted: false,
+    said: "which may be the data of",
+  },
+  {
+    what: "runs beside that folder",
+    run: 'cd "$HOTSPARE_FOLDER/.." && true',
+    data: "../new",
+    isNoted: true,
+    said: "Copy the whole project",
+  },
+  { what: "has a new folder", run: "true", data: "../new", isNoted: true, said: null },
+  { what: "has a copy of the folder", run: "true", data: "./own", isNoted: true, said: null },
+])(
+  "adopt keeps a copy from the data of the original's server, if its own $what",
+  async ({ run: command, data, isNoted, said }) => {
+    const served = data === "./own" ? join(original, "own") : join(directory.path, "shared");
+    mkdirSync(served);
+    writeFileSync(join(served, "shop.db"), "real");
+    const program = programFolderOf(join(original, "data/host-a"), parsePoolId("main"));
+    if (isNoted) new PublishedFolder(program, { files: NO_LARGE_FILES, folders: [] }).own(served);
+    appendFileSync(join(original, "hotspare.yaml"), `pools: [{ id: main, run: '${command}', data: ${data} }]\n`);
+    makeCopy();
+    const { code, err } = await adopt(copy);
+    expect([code, err]).toEqual(said === null ? [0, ""] : [64, expect.stringContaining(said)]);
+    expect(configIn(copy).copyOf).toBe(said === null ? "shop" : null);
+  },
+);
