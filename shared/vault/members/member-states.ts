@@ -66,8 +66,7 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
   const count = `${votes.length} of ${MEMBERS} members of the vault vote`;
   if (votes.length - full.length === MEMBERS)
     return { isBad: false, text: `${count}: ${votes.join(", ")}`, mend: null };
-  if (fresh.length === MEMBERS)
-    return { isBad: true, text: `${count}: the vault is not made yet`, mend: "run hotspare init" };
+  if (fresh.length === MEMBERS) return { isBad: true, text: `${count}: all have empty disks`, mend: ALL_EMPTY };
   const reasons = [
     ...(silent.length === 0 ? [] : [`no answer from ${silent.map((one) => `${one.id} (${one.problem})`).join(", ")}`]),
     ...fresh.map((id) => `${id} has a new, empty disk`),
@@ -206,3 +205,6 @@ const NO_WAY = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|ETIMED
 
 /** The system still accepts connections for a process that was stopped. */
 const LATE = /^no (?:welcome|answer) within /;
+
+const ALL_EMPTY =
+  "if the cluster is new, run hotspare init. If it has served, mount their disks, or follow docs/vault.md, When two disks are lost";

@@ -107,9 +107,11 @@ describe("the doctor, about the members of the vault", () => {
     );
   });
 
-  it("says that a vault of three new disks must be made", () => {
+  it("advises init for three empty disks only if the cluster is new", () => {
     const members = [member("host-a", "new"), member("host-b", "new"), member("proxy-3", "new")];
-    expect(memberFindings(facts({ members }))[0]?.mend).toBe("run hotspare init");
+    expect(memberFindings(facts({ members }))[0]?.mend).toMatch(
+      /^if the cluster is new, run hotspare init\. If it has served, mount /,
+    );
   });
 
   it("warns of a disk that would stop all writes if another member were lost", () => {
