@@ -4,6 +4,8 @@ import type { Command } from "commander";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { isLoopback } from "../../../shared/net/address.ts";
+import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
 import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
 import {
   INSTALLED,
@@ -44,7 +46,12 @@ export function initCommand(command: Command, context: CommandContext): void {
 async function run({ config: file, yes, json, app }: Options, context: CommandContext): Promise<void> {
   const { print, random } = context;
   const isNew = !existsSync(file);
-  if (!isNew) requireApp(loadConfig(file, context.env), app);
+  const written = isNew ? null : loadConfig(file, context.env);
+  if (written !== null) requireApp(written, app);
+  if (written !== null && !json && lacksShare(written))
+    context.warn(
+      `no share is mounted at ${written.vault.directory}, and the hosts are on several machines. Unless this machine is their file server, mount the share before anything else. If init has made the vault here by then, move its files into the share`,
+    );
   if (isNew && file === NEW_CONFIG && existsSync(INSTALLED))
     context.warn(
       `this machine has a cluster in ${INSTALLED}. This makes a second one, which commands in this folder will use. If you meant that one, delete ${file} here, and add --config ${INSTALLED}`,
@@ -68,6 +75,14 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
       ? `Nothing is missing: ${config.file}`
       : `Ready. Next: run hotspare config check --config ${file}`,
   );
+}
+
+/** Whether a new vault for several machines would lie on the system disk of this one. */
+function lacksShare({ vault, hosts }: Config): boolean {
+  const machines = new Set(hosts.map(({ control }) => control.host).filter((host) => !isLoopback(host)));
+  if (vault.id !== null || machines.size < 2) return false;
+  const fileSystem = fileSystemOf(vault.directory);
+  return fileSystem.mountPoint === "/" && fileSystem.type !== "unknown" && !isNetwork(fileSystem);
 }
 
 /** The vault of a new cluster can only be made when its members run, and they need the configuration and the secret. */

@@ -16,6 +16,7 @@ import { DEFAULT_PORTS, localClusterText, portBlock } from "../../../deploy/cli/
 import { INSTALLED } from "../../../deploy/cli/terminal/command.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
+import { fileSystemOf } from "../../../shared/vault/mount.ts";
 import { configOf, temporaryFolder } from "../../shared/config/example-config.ts";
 import { chance, hotspare, still } from "../console.ts";
 
@@ -302,3 +303,21 @@ it("init warns of a second cluster on an installed machine, unless the configura
   isInstalled = false;
   expect((await hotspare(["init"])).err).not.toContain("second one");
 });
+
+it.runIf(fileSystemOf(folder).mountPoint === "/")(
+  "init warns if the share of several machines is not mounted",
+  async () => {
+    const { file } = cluster();
+    mkdirSync(join(file, ".."));
+    const hosts = [1, 2].map(
+      (at) => `{ id: host-${at}, listen: "192.0.2.${at}:7100", control: "192.0.2.${at}:7101", data: ./${at} }`,
+    );
+    writeFileSync(
+      file,
+      `cluster: shop\nsecret: { file: cluster.key }\nvault: { directory: ./vault }\nhosts: [${hosts.join(", ")}]\n`,
+    );
+    const init = () => hotspare(["init", "--yes", "--config", file]);
+    expect(await init()).toMatchObject({ code: 0, err: expect.stringContaining("no share is mounted at") });
+    expect(await init()).toMatchObject({ code: 0, err: "" });
+  },
+);

@@ -133,7 +133,7 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
   if (command !== undefined) return lastingError(SUBJECT, denied, `run ${command}`, links);
   if (needed)
     return lasting(
-      `${isBucket(directory) ? BUCKET_CURE : `mount the share at ${directory}`}; do not run hotspare init to avoid this error`,
+      `${isBucket(directory) ? BUCKET_CURE : `mount the share at ${directory}`}; do not run hotspare init to avoid this error${isBucket(directory) ? "" : MADE_BELOW}`,
     );
   return warning(SUBJECT, `not checked from here: ${reason}`, "also run hotspare doctor on the machine of a host");
 }
@@ -270,6 +270,9 @@ export function vaultCure({ members, config }: DoctorFacts, ofShare: string): st
   const ofStrangers = strangers.length > 0 ? membersRemark(members).mend : null;
   return ofStrangers ?? `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
 }
+
+const MADE_BELOW =
+  ". If init ran before the share was mounted, the vault lies below the mount on that machine: stop the hosts, and move its files into the share";
 
 const BUCKET_CURE =
   "repair what the store has answered: put valid credentials where vault.s3.credentials or the environment names them, raise the quota, or bring the network back. Hosts read a credentials file again within seconds";
