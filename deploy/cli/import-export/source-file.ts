@@ -11,6 +11,7 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { missingCollation } from "../../../host/store/sqlite/sqlite-errors.ts";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
+import { commandLine } from "../terminal/command-line.ts";
 
 export interface SourceColumn {
   readonly name: string;
@@ -125,7 +126,9 @@ export class SourceFile {
     for (const ending of ["-wal", "-journal"]) {
       if ((statSync(`${this.file}${ending}`, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
       const copy = `sqlite3 ${basename(this.file)} ".backup copy.db"`;
-      const heal = `stop the program that uses it. If there is none, open and close it once with sqlite3. To try it while the program runs, use a copy: ${copy}`;
+      // The shell opens the file only for a statement.
+      const finish = commandLine("sqlite3", this.file, "pragma quick_check");
+      const heal = `stop the program that uses it. If there is none, delete nothing, and run ${finish}. To try it while the program runs, use a copy: ${copy}`;
       throw this.refusal(`${this.file}${ending} contains changes that are not in the file yet: ${heal}`);
     }
   }

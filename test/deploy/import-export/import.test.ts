@@ -437,6 +437,7 @@ describe("hotspare import refuses", () => {
     const { code, err } = await importFile();
     open.close();
     expect(err).toContain(`${source}-wal contains changes that are not in the file yet`);
+    expect(err).toContain(`run sqlite3 ${source} 'pragma quick_check'.`);
     expect(code).toBe(65);
     const tried = await importFile("--dry-run");
     expect(tried).toMatchObject({ code: 0, err: expect.stringContaining("was source.db-wal left behind?") });
