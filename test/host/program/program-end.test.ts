@@ -1,15 +1,10 @@
 /** The blame when a program has ended: on the program, the disk or the vault. */
-import { accessSync, chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import fs, { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { endByError } from "../../../host/program/program-end.ts";
-
-// Only root can mount a disk.
-vi.mock("node:fs", async (original) => {
-  const fs = await original<{ readonly accessSync: typeof accessSync }>();
-  return { ...fs, accessSync: vi.fn(fs.accessSync) };
-});
 
 let data: string;
 beforeEach(() => {
@@ -19,6 +14,7 @@ beforeEach(() => {
 });
 afterEach(() => {
   vi.restoreAllMocks();
+  syncBuiltinESMExports();
   rmSync(data, { recursive: true });
 });
 
@@ -42,8 +38,10 @@ test.each(DENIED)("a host that owns all files repeats the error of %s", (_, erro
 });
 
 test.each(DENIED)("a host whose unit makes the folder read-only names the unit after %s", (_, error) => {
-  vi.mocked(accessSync).mockImplementationOnce(() => {
+  // Only root can mount a disk.
+  vi.spyOn(fs, "accessSync").mockImplementation(() => {
     throw Object.assign(new Error("read-only file system"), { code: "EROFS" });
   });
+  syncBuiltinESMExports();
   expect(endByError(error, data).reason).toMatch(/is read-only for this process .* ReadWritePaths=/);
 });
