@@ -78,6 +78,10 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   let version = await follow();
   for (; version === null; version = await follow()) await published.fetch();
   const epoch = access.fence?.epoch ?? 0;
+  if (version > 0 && (await isCopiedProject(options))) {
+    published.own(data);
+    left.enter();
+  }
   const newer = version > 0 ? left.changedSince(epoch, !isShared()) : [];
   const changed = await published.different(data, newer);
   if (version > 0 && left.isChanged(epoch)) {
@@ -92,6 +96,8 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
       left.enter();
       if (folder !== null) {
         health.noticed(news);
+        published.own(data);
+        published.holds(data);
         return folder;
       }
     }
@@ -110,6 +116,16 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   else published.own(data);
   published.holds(data);
   return new ProgramFolder(data, version > 0);
+}
+
+/** A copy of the whole project has new files with the content that this host has left. Nobody has changed anything there. */
+async function isCopiedProject({ access, data, published, left }: OpenFolderOptions): Promise<boolean> {
+  if (left.epoch === 0 || !existsSync(data) || published.isOwn(data)) return false;
+  const known = (await access.read({ type: "local" }, filesOf)).map((row) => String(row["path"]));
+  const present = new Set(filesBelow(data, ""));
+  if (present.size !== known.length || !known.every((name) => present.has(name))) return false;
+  const files = known.filter((name) => !name.endsWith("/"));
+  return (await published.different(data, files)).length === 0;
 }
 
 /**

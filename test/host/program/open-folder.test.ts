@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -154,15 +155,47 @@ test.each([
   ],
 ])("a host that %s, and whose project was renamed since, finds its own files and says nothing", async (_, end) => {
   end();
-  const renamed = `${root}-renamed`;
-  renameSync(root, renamed);
-  root = renamed;
-  data = join(root, "data");
-  left = new LeftFolder(join(root, "left"), data);
+  moveProject(renameSync);
   await serve(2);
   expect(notices).toEqual([]);
   expect(sqlite(inData("shop.db"), "select a from t")).toEqual([1]);
   expect(existsSync(join(root, "program", "before"))).toBe(false);
+});
+
+/** Goes on in a copy of the project, or in the project under a new name. */
+function moveProject(move: (from: string, to: string) => void): void {
+  const moved = `${root}-2`;
+  move(root, moved);
+  rmSync(root, { recursive: true, force: true });
+  root = moved;
+  data = join(root, "data");
+  left = new LeftFolder(join(root, "left"), data);
+}
+
+const copy = (from: string, to: string): void => cpSync(from, to, { recursive: true });
+
+test.each([
+  ["its note", () => utimesSync(join(root, "left"), new Date(), new Date(Date.now() + 1000))],
+  ["its data", () => utimesSync(join(root, "left"), 1, 1)],
+])("a host in a copy of the project says nothing, if the copy got %s last", async (_, order) => {
+  leave(1);
+  moveProject(copy);
+  order();
+  await serve(2);
+  expect(notices).toEqual([]);
+  expect(sqlite(inData("shop.db"), "select a from t")).toEqual([1]);
+  expect(existsSync(join(root, "program", "before"))).toBe(false);
+});
+
+test("a host takes a change in a copy of the project, and knows that folder from then on", async () => {
+  leave(1);
+  moveProject(copy);
+  writeFileSync(inData("uploads", "lamp"), "LAMP");
+  await serve(2);
+  expect(readFileSync(inData("uploads", "lamp"), "utf8")).toBe("LAMP");
+  leave(2);
+  await serve(3);
+  expect(notices).toEqual([expect.stringContaining("as somebody has left it")]);
 });
 
 test("a host that takes what somebody has changed says how many files differ", async () => {
