@@ -9,6 +9,7 @@ import type { Cancel, Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
 import { AppRenewal } from "./watch/app-renewal.ts";
 import type { Successors } from "./watch/find-successors.ts";
 import { lastPrimary } from "./last-primary.ts";
@@ -161,7 +162,8 @@ export class LocalNodes {
       clock,
       line: (line) => {
         const news = summarizeLine(line, id);
-        if (news !== null || kind === "proxy") this.#starting.delete(id);
+        // A host that waits at its start does not listen yet.
+        if (kind === "proxy" || news?.text.includes(ONLY_STARTS) === false) this.#starting.delete(id);
         if (news?.follows !== undefined || news?.serves !== undefined) this.#renewal.ready(node);
         if (news?.serves !== undefined) {
           this.#primaries.set(news.serves, node);
