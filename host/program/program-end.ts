@@ -13,7 +13,11 @@ export interface ProgramEnd {
   readonly isOfDisk: boolean;
 }
 
-export const endByItself = (reason: string): ProgramEnd => ({ reason, vault: null, isOfDisk: false });
+/** A program that cannot make its first file says only "unable to open database file". @param data its folder. */
+export function endByItself(reason: string, data: string): ProgramEnd {
+  const denied = readOnlyProblem(data);
+  return { reason: denied === null ? reason : `${reason}. ${denied}`, vault: null, isOfDisk: false };
+}
 
 /** @param data the folder of the program. */
 export function endByError(error: unknown, data: string): ProgramEnd {

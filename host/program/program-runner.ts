@@ -217,7 +217,11 @@ export class ProgramRunner implements PrimaryTask {
     if (await this.#starts.hasNew()) this.#health.workedElsewhere();
     while (!signal.aborted) {
       this.#isDisturbed = false;
-      const end = await this.#live(signal).then(endByItself, (error) => endByError(error, this.#options.data));
+      const { data } = this.#options;
+      const end = await this.#live(signal).then(
+        (reason) => endByItself(reason, data),
+        (error) => endByError(error, data),
+      );
       while (!signal.aborted && (await this.#isReplacedHere())) await sleep(this.#options.clock, FOLLOW_MS);
       if (this.#allFailures.hasRunLong) this.#failures = 0;
       // It may have worked meanwhile.

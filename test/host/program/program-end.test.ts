@@ -4,7 +4,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { tmpdir, userInfo } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { endByError } from "../../../host/program/program-end.ts";
+import { endByError, endByItself } from "../../../host/program/program-end.ts";
 
 let data: string;
 beforeEach(() => {
@@ -37,11 +37,21 @@ test.each(DENIED)("a host that owns all files repeats the error of %s", (_, erro
   expect(endByError(error, data).reason).toBe(error.message);
 });
 
-test.each(DENIED)("a host whose unit makes the folder read-only names the unit after %s", (_, error) => {
-  // Only root can mount a disk.
+/** Only root can mount a disk. */
+function makeReadOnly(): void {
   vi.spyOn(fs, "accessSync").mockImplementation(() => {
     throw Object.assign(new Error("read-only file system"), { code: "EROFS" });
   });
   syncBuiltinESMExports();
+}
+
+test.each(DENIED)("a host whose unit makes the folder read-only names the unit after %s", (_, error) => {
+  makeReadOnly();
   expect(endByError(error, data).reason).toMatch(/is read-only for this process .* ReadWritePaths=/);
+});
+
+test("a host names the unit if the program ends by itself in a read-only folder", () => {
+  expect(endByItself("it ended with 1", data).reason).toBe("it ended with 1");
+  makeReadOnly();
+  expect(endByItself("it ended with 1", data).reason).toMatch(/^it ended with 1\. .* ReadWritePaths=/);
 });
