@@ -77,12 +77,15 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
   );
 }
 
-/** Whether a new vault for several machines would lie on the system disk of this one. */
+/** Where a system has partitions of its own. Other local mounts may be a volume that containers share. */
+const SYSTEM_MOUNTS: ReadonlySet<string> = new Set(["/", "/home", "/mnt", "/opt", "/srv", "/var", "/var/lib"]);
+
+/** Whether a new vault for several machines would lie on a system disk of this one. */
 function lacksShare({ vault, hosts }: Config): boolean {
   const machines = new Set(hosts.map(({ control }) => control.host).filter((host) => !isLoopback(host)));
   if (vault.id !== null || machines.size < 2) return false;
   const fileSystem = fileSystemOf(vault.directory);
-  return fileSystem.mountPoint === "/" && fileSystem.type !== "unknown" && !isNetwork(fileSystem);
+  return SYSTEM_MOUNTS.has(fileSystem.mountPoint) && fileSystem.type !== "unknown" && !isNetwork(fileSystem);
 }
 
 /** The vault of a new cluster can only be made when its members run, and they need the configuration and the secret. */
