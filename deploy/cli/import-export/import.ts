@@ -7,6 +7,7 @@ import { loadConfig } from "../../../shared/config/load-config.ts";
 import { assert, HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { giverFor } from "../../../shared/vault/folder-owner.ts";
 import { parsePoolId, type PoolId } from "../../../shared/ids.ts";
+import { linesIn } from "../../../shared/local-files.ts";
 import { readFirstFormat } from "../../../host/vault/first-format.ts";
 import { checkDataFolder } from "../../../shared/vault/data-folder.ts";
 import { loadApp } from "../../../host/runtime/load-app.ts";
@@ -254,7 +255,9 @@ function tell(
 }
 
 const giveApp = ({ file }: Config, pool: PoolId, app: string): string =>
-  `write { id: ${pool}, app: ${app} } under pools in ${file}`;
+  linesIn(file).some((line) => line.startsWith("pools:"))
+    ? `write { id: ${pool}, app: ${app} } under pools in ${file}`
+    : `add the line \`pools: [{ id: ${pool}, app: ${app} }]\` to ${file}`;
 
 /** Returns how people start the host that has imported. */
 export const nextStep = (file: string, host: string): string =>

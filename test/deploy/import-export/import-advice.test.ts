@@ -114,5 +114,5 @@ it("import says that the pool runs spaces, when it refuses and when it takes the
   const refused = await pool.run("import", pool.path("source.db"));
   expect([refused.code, refused.err]).toEqual([65, expect.stringContaining("Pool main runs spaces")]);
   const { out } = await importFile("source.db", "--without", "f");
-  expect(out).toContain(`First: write { id: main, app: ${pool.path("app.mjs")} } under pools in ${pool.file}`);
+  expect(out).toContain(`First: add the line \`pools: [{ id: main, app: ${pool.path("app.mjs")} }]\` to`);
 });
