@@ -1,6 +1,6 @@
 /** What a program writes to ordinary files during a `GET` is in the mark before its answer leaves. */
 import { execFileSync } from "node:child_process";
-import {
+import fs, {
   appendFileSync,
   mkdirSync,
   mkdtempSync,
@@ -8,9 +8,9 @@ import {
   rmSync,
   symlinkSync,
   utimesSync,
-  watch,
   writeFileSync,
 } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -21,11 +21,10 @@ import type { ProgramHealth } from "../../../../host/program/process/program-hea
 import { systemClock } from "../../../../shared/system-clock.ts";
 import { HandClock } from "../../replica/hand-clock.ts";
 
-// The limit of watches belongs to all processes of the user, so a test must not use it up.
-vi.mock("node:fs", async (original) => {
-  const fs = await original<{ readonly watch: typeof watch }>();
-  return { ...fs, watch: vi.fn(fs.watch) };
-});
+function allowWatches(): void {
+  vi.restoreAllMocks();
+  syncBuiltinESMExports();
+}
 
 describe.runIf(process.platform === "linux")("before the answer to a GET", () => {
   let root: string;
@@ -45,7 +44,7 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
     await rest();
   });
   afterEach(() => {
-    vi.mocked(watch).mockReset();
+    allowWatches();
     over.abort();
     folder.close();
     rmSync(root, { recursive: true });
@@ -112,17 +111,20 @@ describe.runIf(process.platform === "linux")("before the answer to a GET", () =>
   );
 
   test("the host finds changes in a folder whose watch Linux refuses, and watches it as soon as it may", async () => {
-    vi.mocked(watch).mockImplementation(() => {
+    // The limit of watches belongs to all processes of the user, so a test must not use it up.
+    const refused = vi.spyOn(fs, "watch").mockImplementation(() => {
       throw Object.assign(new Error("System limit for number of file watchers reached"), {
         code: "ENOSPC",
         syscall: "watch",
       });
     });
+    syncBuiltinESMExports();
     mkdirSync(at("carts"));
     writeFileSync(at("carts/anna"), "1");
     await rest();
+    expect(refused).toHaveBeenCalled();
     expect(await isSeen(() => appendFileSync(at("carts/anna"), "2"))).toBe(true);
-    vi.mocked(watch).mockReset();
+    allowWatches();
     await rest();
     const scan = vi.spyOn(folder, "scan");
     expect(await isSeen(() => appendFileSync(at("carts/anna"), "3"))).toBe(true);
