@@ -1,5 +1,5 @@
 /**
- * Runs an operator's command in its own process group, so that all its processes end with the time limit, or with this
+ * Runs an operator's command in its own session, so that all its processes end with the time limit, or with this
  * process. Keeps the end of its output. After a successful end, its background processes may continue.
  */
 import { spawn, type ChildProcess } from "node:child_process";
@@ -65,14 +65,15 @@ const LONGEST_LINE = 200;
 function ended(child: ChildProcess, run: CommandRun): Promise<string | null> {
   const { signal } = run;
   return new Promise((resolve) => {
+    let isAborted = false;
     const onAbort = (): void => {
-      killGroup(child);
-      resolve(reasonOf(signal.reason));
+      isAborted = true;
+      void kill(child, run.clock).then(() => resolve(reasonOf(signal.reason)));
     };
     signal.addEventListener("abort", onAbort, { once: true });
     const end = (failure: string | null): void => {
       signal.removeEventListener("abort", onAbort);
-      resolve(failure);
+      if (!isAborted) resolve(failure);
     };
     child.on("error", (error) => end(reasonOf(error)));
     child.on("exit", (code, killedBy) => {
@@ -94,10 +95,16 @@ function exitText(code: number, { command: [program], folder, env }: CommandRun)
 const SIGNALLED = 128;
 const NOT_FOUND = 127;
 
-function killGroup({ pid }: ChildProcess): void {
-  if (pid === undefined) return;
+/** For the watcher, which the command may have stopped or ended. */
+const KILL_MS = 1000;
+
+async function kill(child: ChildProcess, clock: Clock): Promise<void> {
+  if (child.pid === undefined) return;
+  const exited = once(child, "exit").catch(() => undefined);
+  child.stdio[3]?.destroy();
+  await withTimeout(exited, undefined, { clock, timeoutMs: KILL_MS });
   try {
-    process.kill(-pid, "SIGKILL");
+    process.kill(-child.pid, "SIGKILL");
   } catch {
     // The process has ended just now.
   }
@@ -124,11 +131,23 @@ const MARGIN_S = 1;
 /**
  * Descriptor 3 is the pipe. The shell itself prints nothing, and leaves nothing behind. `sleep` needs SIGKILL: a new process
  * forgets a SIGTERM that comes before its program begins.
+ *
+ * `timeout` makes a process group of its own, so `end` kills the whole session where Linux lists it: parents first, which
+ * must not go on after a child, and a second time for what began meanwhile. It spares the watcher of the pipe until the end,
+ * so that the two watchers cannot kill each other halfway.
  */
-const SCRIPT = `limit=$1; shift
+const SCRIPT = `limit=$1; shift; parent=
 exec 4>&2 2>/dev/null
-{ read -r _ <&3; kill -KILL 0; } >/dev/null 4>&- & parent=$!
-{ trap 'kill -KILL $!; wait; exit' TERM; sleep "$limit" & wait $! && kill -KILL 0; } >/dev/null 3<&- 4>&- & late=$!
+end() {
+  trap '' TERM
+  read -r self _ _ _ _ session _ </proc/self/stat
+  [ "$session" = $$ ] && for pass in 1 2; do
+    kill -KILL $(grep -lsE "^[0-9]+ [(].*[)] . [0-9]+ [0-9]+ $$ " /proc/[0-9]*/stat | cut -d/ -f3 | grep -vxE "$$|$self|$parent" | sort -n)
+  done
+  kill -KILL 0
+}
+{ read -r _ <&3; end; } >/dev/null 4>&- & parent=$!
+{ trap 'kill -KILL $!; wait; exit' TERM; sleep "$limit" & wait $! && end; } >/dev/null 3<&- 4>&- & late=$!
 (exec "$@" 2>&4 3<&- 4>&-)
 code=$?
 kill $parent $late; wait
@@ -136,7 +155,7 @@ exit $code`;
 
 /**
  * A command that ends with the process that started it, however that one ends. A shell runs it, and beside it two
- * watchers in the same process group, each of which can end the group. One reads a pipe from the parent, which the
+ * watchers in the same process group, each of which can end all of it. One reads a pipe from the parent, which the
  * kernel closes even after SIGKILL. The other one keeps the time limit if the parent hangs. The exit code is that of
  * the command, or 128 and the number of the signal that ended it.
  */

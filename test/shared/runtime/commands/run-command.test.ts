@@ -58,6 +58,37 @@ describe.skipIf(process.platform !== "linux")("a command", () => {
     await until(() => !pids.some((pid) => lives(pid)));
   });
 
+  /** `timeout` puts its command into another process group. */
+  const APART = "timeout 600 sh -c 'echo $$ > pid; mv pid inner; exec sleep 600'; touch after";
+  async function inner(): Promise<number> {
+    await until(() => existsSync(join(folder, "inner")));
+    const pid = Number(readFileSync(join(folder, "inner"), "utf8"));
+    below = [...below, pid];
+    return pid;
+  }
+
+  it.each([
+    ["is killed", "SIGKILL", 600_000],
+    ["hangs", "SIGSTOP", 1000],
+  ] as const)("ends with what it runs under timeout when its parent %s", async (_, signal, limitMs) => {
+    await begun(APART, limitMs);
+    const pid = await inner();
+    parent.kill(signal);
+    await until(() => !lives(pid));
+  });
+
+  it("ends with what it runs under timeout when its caller gives up, and takes no further step", async () => {
+    parent = spawn("true");
+    const over = new AbortController();
+    const run = { command: ["sh", "-c", APART], env: process.env, input: "", clock: systemClock } as const;
+    const outcome = runCommand({ ...run, folder, limitMs: 600_000, signal: over.signal });
+    const pid = await inner();
+    over.abort(new Error("too late"));
+    expect(await outcome).toMatchObject({ type: "failed", reason: "too late" });
+    await until(() => !lives(pid));
+    expect(existsSync(join(folder, "after"))).toBe(false);
+  });
+
   it("leaves no process behind when it ends", async () => {
     const pids = await begun("until test -e go; do sleep 0.01; done", 600_000);
     const ended = new Promise((resolve) => parent.once("exit", resolve));
