@@ -21,12 +21,11 @@ import {
   type MemberRequest,
   type Proposal,
   type Refusal,
-  type ToldVote,
 } from "./member-calls.ts";
-import { accept, FAST, promise, type Vote } from "./register.ts";
+import { accept, FAST, isSameVote, promise } from "./register.ts";
 import { isFullDisk, MIN_FREE_BYTES, Reserve } from "./reserve.ts";
 import { ValueFiles, type Part } from "./value-files.ts";
-import { VoteStore, type StoredVote } from "./vote-store.ts";
+import { tell, VoteStore } from "./vote-store.ts";
 
 export interface Received {
   readonly request: MemberRequest;
@@ -236,7 +235,7 @@ export class Member {
       case "read":
         return this.#tellWhole(request.asked.name, true);
       case "list":
-        return { answer: this.#list(request.asked.folder) };
+        return { answer: this.#store.leaves(request.asked.folder) };
       case "remove":
         return { answer: { isOk: this.#remove(request.asked.name) } };
       case "keep":
@@ -259,7 +258,7 @@ export class Member {
       case "sweep":
         return { answer: { count: this.#sweep(request.asked.olderThanMs) } };
       case "decisions":
-        return { answer: this.#news(request.asked.after) };
+        return { answer: this.#store.news(request.asked.after, MAX_NEWS) };
       case "form":
         return { answer: { isOk: this.#form(request.asked.configuration) } };
       case "close":
@@ -291,7 +290,7 @@ export class Member {
     const isOther = before.accepted?.value !== value;
     const vote = before.decided > 0 && isOther ? null : accept(before, { ballot, value });
     if (vote === null) return { answer: tell(before, false) };
-    if (before.decided > 0 || isSame(before, vote)) return { answer: tell(before, true) };
+    if (before.decided > 0 || isSameVote(before, vote)) return { answer: tell(before, true) };
     // A value in the fast ballot needs this disk only if another one refuses it, too. Then it comes again in a higher one.
     if (this.#isFull && (ballot === FAST || this.#reserve.share < VOTES_SHARE)) return { answer: FULL };
     if (size !== body.length && !this.#values.has(value))
@@ -315,13 +314,6 @@ export class Member {
     if (this.#store.find(name).decided > 0) return;
     this.#store.markDecided(name);
     for (const listener of this.#listeners) listener(folderOf(name));
-  }
-
-  #list(folder: string): { readonly sure: readonly string[]; readonly open: readonly string[] } {
-    const { votes, others } = this.#store.list(folder);
-    const leaves = (isDecided: boolean): string[] =>
-      votes.flatMap(([leaf, { decided }]) => (decided > 0 === isDecided ? [leaf] : []));
-    return { sure: [...leaves(true), ...others], open: leaves(false) };
   }
 
   #remove(name: string): boolean {
@@ -354,15 +346,6 @@ export class Member {
     return old.length;
   }
 
-  #news(after: number): { readonly last: number; readonly news: readonly Decision[] } {
-    const news = this.#store
-      .decisionsSince(after, MAX_NEWS)
-      .flatMap(({ name, number, vote: { accepted, size } }) =>
-        accepted === null ? [] : [{ name, number, accepted, size }],
-      );
-    return { last: this.#store.lastDecision, news };
-  }
-
   #form(configuration: Configuration): boolean {
     if (this.#configuration === null && configuration.disks.some(({ disk }) => disk === this.disk))
       this.#enter(configuration);
@@ -384,16 +367,3 @@ export class Member {
     return true;
   }
 }
-
-const tell = ({ promised, accepted, decided, size }: StoredVote, isOk: boolean): ToldVote => ({
-  isOk,
-  promised,
-  accepted,
-  isDecided: decided > 0,
-  size,
-});
-
-const isSame = (before: Vote, vote: Vote): boolean =>
-  before.promised === vote.promised &&
-  before.accepted?.ballot === vote.accepted?.ballot &&
-  before.accepted?.value === vote.accepted?.value;

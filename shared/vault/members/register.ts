@@ -75,3 +75,8 @@ export function decidedValue(votes: readonly (Accepted | null)[]): string | null
     accepted.filter(({ ballot, value }) => ballot === one.ballot && value === one.value).length;
   return accepted.find((vote) => same(vote) >= MAJORITY)?.value ?? null;
 }
+
+export const isSameVote = (one: Vote, other: Vote): boolean =>
+  one.promised === other.promised &&
+  one.accepted?.ballot === other.accepted?.ballot &&
+  one.accepted?.value === other.accepted?.value;

@@ -7,6 +7,7 @@
 import { assert } from "../../errors.ts";
 import type { DirectoryIo } from "../directory/directory-io.ts";
 import { folderOf } from "../vault-path.ts";
+import type { Told, ToldVote } from "./member-calls.ts";
 import { NO_VOTE, type Ballot, type Vote } from "./register.ts";
 import { DamagedLog, SegmentLog, type Place } from "./segment-log.ts";
 
@@ -135,6 +136,22 @@ export class VoteStore {
     const votes = [...(found?.votes ?? [])].filter(([, { accepted }]) => accepted !== null);
     const kept = [...this.#kept.keys()].filter((name) => folderOf(name) === folder).map(leafOf);
     return { votes, others: [...(found?.folders ?? []), ...kept] };
+  }
+
+  /** As `list`, for the answer of a member. */
+  leaves(folder: string): Told<"list"> {
+    const { votes, others } = this.list(folder);
+    const leaves = (isDecided: boolean): string[] =>
+      votes.flatMap(([leaf, { decided }]) => (decided > 0 === isDecided ? [leaf] : []));
+    return { sure: [...leaves(true), ...others], open: leaves(false) };
+  }
+
+  /** As `decisionsSince`, for the answer of a member. */
+  news(after: number, most: number): Told<"decisions"> {
+    const news = this.decisionsSince(after, most).flatMap(({ name, number, vote: { accepted, size } }) =>
+      accepted === null ? [] : [{ name, number, accepted, size }],
+    );
+    return { last: this.#lastDecision, news };
   }
 
   /** Returns decisions after that number, oldest first. */
@@ -323,3 +340,11 @@ function voteOf([promised, ballot, value, size]: NonNullable<Change["vote"]>, pl
   const accepted = ballot === null || value === null ? null : { ballot, value };
   return { promised, accepted, size, place, decided: 0 };
 }
+
+export const tell = ({ promised, accepted, decided, size }: StoredVote, isOk: boolean): ToldVote => ({
+  isOk,
+  promised,
+  accepted,
+  isDecided: decided > 0,
+  size,
+});
