@@ -28,6 +28,8 @@ const Welcome = Type.Object({
   nonce: Nonce,
   disk: Type.String({ pattern: "^[0-9a-f]{16,64}$" }),
   configuration: Type.Unknown(),
+  /** Its disk has forgotten votes, so it does not vote for now. */
+  isBehind: Type.Optional(Type.Boolean()),
   /** The version of Hotspare. */
   program: Type.Optional(Type.String({ maxLength: 64 })),
 });
@@ -36,7 +38,7 @@ const Rejection = Type.Object({ rejected: Type.String({ maxLength: 1024 }) });
 export type Greeting = Static<typeof Greeting>;
 
 /** What a member says of itself. */
-export interface Welcome extends Pick<Static<typeof Welcome>, "key" | "nonce" | "disk" | "program"> {
+export interface Welcome extends Pick<Static<typeof Welcome>, "key" | "nonce" | "disk" | "isBehind" | "program"> {
   /** `null`: its disk is new, and does not vote. */
   readonly configuration: Configuration | null;
 }

@@ -17,7 +17,7 @@ import { readConfiguration, type Answer, type Asked, type MemberCall } from "./m
 export interface MemberAccess {
   readonly member: NodeId;
   /** `null`: there is no connection. The configuration is the member's present one. */
-  readonly welcome: Pick<Welcome, "disk" | "configuration" | "program"> | null;
+  readonly welcome: Pick<Welcome, "disk" | "configuration" | "isBehind" | "program"> | null;
   /** Why there is no connection. */
   readonly problem: string | null;
   /** Resolves when the first attempt to connect has ended. */
@@ -48,6 +48,7 @@ interface Message {
   readonly id: number;
   readonly isNews?: true;
   readonly configuration?: unknown;
+  readonly isBehind?: boolean;
   readonly answer: Answer;
 }
 
@@ -175,9 +176,13 @@ export class MemberLink implements MemberAccess {
   }
 
   #onMessage(head: object, body: Buffer): void {
-    const { id, isNews, configuration, answer } = head as Message;
+    const { id, isNews, configuration, isBehind, answer } = head as Message;
     if (configuration !== undefined && this.#welcome !== null) {
-      this.#welcome = { ...this.#welcome, configuration: readConfiguration(configuration) };
+      this.#welcome = {
+        ...this.#welcome,
+        configuration: readConfiguration(configuration),
+        isBehind: isBehind === true,
+      };
       return;
     }
     if (isNews === true) return this.#watches.get(id)?.changed();

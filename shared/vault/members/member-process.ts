@@ -9,6 +9,7 @@ import { unsuitable } from "../data-failure.ts";
 import { directoryIo } from "../directory/directory-io.ts";
 import { programVersion } from "../../runtime/program-version.ts";
 import type { MembersPlace } from "../members-place.ts";
+import { checkDisk, regainVote } from "./check-disk.ts";
 import { followMember } from "./follow-members.ts";
 import { MemberServer, type MemberServerOptions } from "./member-server.ts";
 import { Member } from "./member.ts";
@@ -47,19 +48,25 @@ export async function startMember(options: MemberProcessOptions): Promise<Runnin
     options.die(error);
   };
   const server = new MemberServer({ ...options, cluster: place.cluster, program: programVersion(), member, die });
+  member.isUnchecked = member.configuration !== null;
   const address = await sockets.listen(server, listen, "the vault's member");
-  const others = connectMembers(place, { clock, random }).filter((link) => link.member !== id);
+  const links = connectMembers(place, { clock, random });
+  const others = links.filter((link) => link.member !== id);
   const stopping = new AbortController();
   const onRepaired = (name: string): void =>
     log.warn({ name }, "this disk had damaged a value: the member copied it again from another one");
   const copying = { member, clock, signal: stopping.signal, onRepaired };
-  const following = others.map((other) => followMember(other, copying).catch(die));
+  const checking = { ...copying, id, links, log, onBehind: () => server.tellChange() };
+  // Copying gives the disk new numbers, which would hide those that it lacks.
+  const following = checkDisk(checking)
+    .then(() => Promise.all([regainVote(checking), ...others.map((other) => followMember(other, copying))]))
+    .catch(die);
   const looking = lookAtFolder(member, clock, stopping.signal).catch(die);
   const votes = member.configuration?.disks.some(({ disk }) => disk === member.disk) ?? false;
   const stop = async (): Promise<void> => {
     stopping.abort();
-    for (const other of others) other.close();
-    await Promise.all([server.stop(), looking, ...following]);
+    for (const link of links) link.close();
+    await Promise.all([server.stop(), looking, following]);
     member.close();
   };
   return { announce: () => log.info({ address, disk: member.disk, votes }, "the vault's member listens"), stop };

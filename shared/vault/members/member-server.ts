@@ -65,6 +65,12 @@ export class MemberServer extends Server implements BoundServer {
     });
   }
 
+  /** A connection may last for months, and its welcome would name disks that vote no more. */
+  tellChange(): void {
+    const { configuration, isBehind } = this.#options.member;
+    for (const channel of this.#channels) channel.send({ isNews: true, configuration, isBehind });
+  }
+
   #accept(socket: Socket): void {
     const { clock, log } = this.#options;
     const from = `${socket.remoteAddress}`;
@@ -104,8 +110,8 @@ export class MemberServer extends Server implements BoundServer {
     const nonce = newNonce(random);
     const { asking, answering } = sessionKeys(key, [verdict.greeting.nonce, nonce]);
     channel.signWith(answering);
-    const { disk, configuration } = member;
-    channel.send({ key: key.id, nonce, disk, configuration, program } satisfies Welcome);
+    const { disk, configuration, isBehind } = member;
+    channel.send({ key: key.id, nonce, disk, configuration, isBehind, program } satisfies Welcome);
     channel.verifyWith(asking);
     return true;
   }
@@ -129,12 +135,10 @@ export class MemberServer extends Server implements BoundServer {
     const { member } = this.#options;
     const waiting = this.#waiting;
     this.#waiting = [];
-    const { configuration } = member;
+    const { configuration, isBehind } = member;
     try {
       const replies = member.perform(waiting);
-      // A connection may last for months, and its welcome would name disks that vote no more.
-      if (member.configuration !== configuration)
-        for (const channel of this.#channels) channel.send({ isNews: true, configuration: member.configuration });
+      if (member.configuration !== configuration || member.isBehind !== isBehind) this.tellChange();
       for (const [index, { id, channel }] of waiting.entries()) {
         const reply = replies[index];
         if (reply !== undefined) channel.send({ id, answer: reply.answer }, reply.body);

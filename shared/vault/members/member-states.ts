@@ -1,13 +1,17 @@
 /** Says which members of the vault vote, and what happens if another one is lost. Pure. */
 import type { NodeId } from "../../ids.ts";
+import type { Configuration } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
 import { MAJORITY, MEMBERS } from "./register.ts";
 import { UNASKED } from "./strange-answer.ts";
 
 export interface MemberState {
   readonly id: NodeId;
-  /** `new`: its disk has never voted; `replaced`: it has, but another one has its vote now. */
-  readonly state: "votes" | "new" | "replaced" | "silent";
+  /**
+   * `new`: its disk has never voted; `replaced`: it has, but another one has its vote now; `behind`: it was put back to an
+   * earlier state, and has not caught up yet.
+   */
+  readonly state: "votes" | "new" | "replaced" | "behind" | "silent";
   /** Why it is silent; `null`: it is not. */
   readonly problem: string | null;
   /** Free space on its disk; `null`: unknown. */
@@ -19,18 +23,24 @@ export interface MemberState {
 /** If no majority has so much room, hosts refuse writes. */
 const LITTLE_BYTES = 64 * 1024 * 1024;
 
+export const PUT_BACK = "its disk was put back to an earlier state";
+
+/** The newest one that a member knows; `undefined`: all that answer are new. */
+export const presentConfiguration = (members: readonly Pick<MemberAccess, "welcome">[]): Configuration | undefined =>
+  members.flatMap(({ welcome }) => welcome?.configuration ?? []).toSorted((one, other) => other.number - one.number)[0];
+
 export function memberStates(
   members: readonly Pick<MemberAccess, "member" | "welcome" | "problem">[],
   freeBytes: ReadonlyMap<NodeId, number> = new Map(),
 ): readonly MemberState[] {
-  const known = members.flatMap(({ welcome }) => welcome?.configuration ?? []);
-  const present = known.toSorted((one, other) => other.number - one.number)[0];
+  const present = presentConfiguration(members);
   return members
     .map(({ member: id, welcome, problem }) => {
       if (welcome === null)
         return { id, state: "silent", problem: problem ?? "it does not answer", freeBytes: null } as const;
       const votes = present?.disks.some(({ disk }) => disk === welcome.disk) ?? false;
-      const state = votes ? "votes" : welcome.configuration === null ? "new" : "replaced";
+      const named = welcome.isBehind === true ? "behind" : "votes";
+      const state = votes ? named : welcome.configuration === null ? "new" : "replaced";
       const { program } = welcome;
       return { id, state, problem: null, freeBytes: freeBytes.get(id) ?? null, ...(program && { program }) } as const;
     })
@@ -60,7 +70,7 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
   if (strangers.length > 0) return strangerRemark(strangers, here);
   const named = (state: MemberState["state"]): readonly string[] =>
     members.flatMap((member) => (member.state === state ? [member.id] : []));
-  const [votes, fresh, replaced] = [named("votes"), named("new"), named("replaced")];
+  const [votes, fresh, replaced, behind] = [named("votes"), named("new"), named("replaced"), named("behind")];
   const silent = members.filter(({ state }) => state === "silent");
   const full = fullMembers(members);
   const count = `${votes.length} of ${MEMBERS} members of the vault vote`;
@@ -71,13 +81,27 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     ...(silent.length === 0 ? [] : [`no answer from ${silent.map((one) => `${one.id} (${one.problem})`).join(", ")}`]),
     ...fresh.map((id) => `${id} has a new, empty disk`),
     ...replaced.map((id) => `${id} still has a disk that was replaced`),
+    ...behind.map((id) => `the disk of ${id} was put back to an earlier state, as from a snapshot`),
     ...full.map((id) => `the disk of ${id} is nearly full`),
   ];
+  const troubled = { silent, fresh, replaced, full, isLost: votes.length < MAJORITY };
   return {
     isBad: true,
     text: `${count}: ${reasons.join("; ")}. ${consequence(votes.length, full.length)}`,
-    mend: mendOf({ silent, fresh, replaced, full, isLost: votes.length < MAJORITY }, here),
+    mend: behind.length > 0 ? mendOfBehind(behind, troubled) : mendOf(troubled, here),
   };
+}
+
+function mendOfBehind(behind: readonly string[], { silent, fresh, replaced, full }: Troubled): string {
+  const waits = `${behind.join(" and ")} can vote only after copying from both other members`;
+  const steps = [
+    ...silent.map(startOf),
+    ...[...fresh, ...replaced].map((id) => `mount the disk with which ${id} voted last`),
+  ];
+  if (steps.length > 0)
+    return `${steps.join(" and ")}; ${waits}. Only if that disk is lost for ever, see docs/vault.md, "When two disks are lost"`;
+  if (full.length > 0) return `free some space on the disk of ${full.join(" and ")}`;
+  return `wait: ${waits}. If it takes long, the log of the member says why`;
 }
 
 /**
@@ -133,7 +157,7 @@ function mendHere(kind: Distrust | null | undefined, [first]: readonly MemberSta
  */
 type Distrust = "unreadable" | "files" | "secret" | "refused" | "certificate" | "tls";
 
-function distrustIn(problem: string | null): Distrust | null {
+export function distrustIn(problem: string | null): Distrust | null {
   const found = DISTRUST.find(([form]) => form.test(problem ?? ""));
   return found?.[1] ?? null;
 }

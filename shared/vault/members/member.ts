@@ -22,6 +22,7 @@ import {
   type Proposal,
   type Refusal,
 } from "./member-calls.ts";
+import { PUT_BACK } from "./member-states.ts";
 import { accept, FAST, isSameVote, promise } from "./register.ts";
 import { isFullDisk, MIN_FREE_BYTES, Reserve } from "./reserve.ts";
 import { ValueFiles, type Part } from "./value-files.ts";
@@ -52,6 +53,7 @@ export interface MemberOptions {
 const DISK = ".disk";
 const CONFIGURATION = ".configuration";
 const FOLLOWED = ".followed-";
+const BEHIND = ".behind";
 const DISK_BYTES = 16;
 const RESERVE_BYTES = 8 * 1024 * 1024;
 /** Promises, decisions and removals keep this share of the reserve for themselves. */
@@ -70,6 +72,8 @@ const LASTING: ReadonlySet<MemberCall> = new Set(["decide", "read", "readPart", 
 const DONE: Reply = { answer: { isOk: true } };
 
 export class Member {
+  /** While this is set it does not vote, because its disk may be an old copy. See `check-disk.ts`. */
+  isUnchecked = false;
   /** The id of this disk. */
   readonly disk: string;
   readonly #options: MemberOptions;
@@ -86,6 +90,7 @@ export class Member {
   #configuration: Configuration | null;
   readonly #reserve: Reserve;
   #isFull = false;
+  #isBehind: boolean;
 
   /** @throws {DamagedLog} if the disk has lost something; a system error */
   constructor(options: MemberOptions) {
@@ -98,6 +103,7 @@ export class Member {
     this.disk = (known ?? this.#store.kept(DISK))?.bytes.toString() ?? "";
     const configuration = this.#store.kept(CONFIGURATION);
     this.#configuration = configuration && readConfiguration(JSON.parse(configuration.bytes.toString()));
+    this.#isBehind = this.#store.kept(BEHIND) !== null;
     this.#store.sync();
     this.#unread = this.#store.names();
     this.#reserve = new Reserve(`${folder}/reserve`, io, reserveBytes);
@@ -106,6 +112,20 @@ export class Member {
   /** `null`: this disk does not vote. */
   get configuration(): Configuration | null {
     return this.#configuration;
+  }
+
+  /** Whether its disk has forgotten votes. It then votes no more until it is admitted again. */
+  get isBehind(): boolean {
+    return this.#isBehind;
+  }
+
+  /** @param followed up to which decision another member has followed this disk. A decision is durable before it is told. */
+  compare(followed: number): void {
+    if (followed <= this.#store.lastDecision) return;
+    this.#isBehind = true;
+    this.#store.keep(BEHIND, 1, new Uint8Array());
+    this.#store.skipDecisions(followed);
+    this.#store.sync();
   }
 
   /** Calls `decided` with the folder after each decision there, until the returned function is called. */
@@ -217,9 +237,10 @@ export class Member {
     if (!COUNTED.has(call)) return null;
     if (own === null) return { refused: "new", reason: "it has a new disk, which does not vote yet" };
     // Without a number it counts for no majority.
-    return configuration === null || configuration === own.number
-      ? null
-      : { refused: "configuration", configuration: own };
+    if (configuration === null) return null;
+    if (this.#isBehind) return { refused: "new", reason: PUT_BACK };
+    if (this.isUnchecked) return { refused: "new", reason: "it has reached no other member since its start" };
+    return configuration === own.number ? null : { refused: "configuration", configuration: own };
   }
 
   #perform({ request, body }: Received): Reply {
@@ -269,8 +290,7 @@ export class Member {
       case "install":
         return { answer: { isOk: this.#install(request.asked, body) } };
       case "admit":
-        if (this.#configuration === null) this.#enter(request.asked.configuration);
-        return { answer: { isOk: this.#configuration?.number === request.asked.configuration.number } };
+        return { answer: { isOk: this.#admit(request.asked.configuration) } };
       default:
         return unreachable(request);
     }
@@ -359,11 +379,19 @@ export class Member {
     this.#configuration = next;
   }
 
+  #admit(configuration: Configuration): boolean {
+    if (this.#configuration === null || this.#isBehind) this.#enter(configuration);
+    this.#store.remove(BEHIND);
+    this.#isBehind = false;
+    return this.#configuration?.number === configuration.number;
+  }
+
   #install({ name, ballot, value, size }: Proposal, body: Buffer): boolean {
-    if (this.#configuration !== null) return false;
+    if (this.#configuration !== null && !this.#isBehind) return false;
     const before = this.#store.find(name);
-    if (before.decided > 0 || ballot < before.promised) return true;
-    this.#store.save(name, { promised: ballot, accepted: { ballot, value } }, { size, bytes: body });
+    if (before.decided > 0 || ballot < (before.accepted?.ballot ?? FAST)) return true;
+    const promised = before.promised > ballot ? before.promised : ballot;
+    this.#store.save(name, { promised, accepted: { ballot, value } }, { size, bytes: body });
     return true;
   }
 }

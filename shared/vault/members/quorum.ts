@@ -4,6 +4,7 @@ import { deadline } from "../../deadline.ts";
 import { assert } from "../../errors.ts";
 import type { Answer, Asked, Configuration, MemberCall, Told } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
+import { presentConfiguration, PUT_BACK } from "./member-states.ts";
 import { MAJORITY, MEMBERS } from "./register.ts";
 
 export interface Heard<Call extends MemberCall> {
@@ -61,7 +62,9 @@ export class Quorum {
 
   /** Why no majority answers, for people. */
   get problem(): string {
-    const silent = this.members.flatMap(({ member, problem }) => (problem === null ? [] : [`${member}: ${problem}`]));
+    const silent = this.members.flatMap(({ member, problem, welcome }) =>
+      problem === null && welcome?.isBehind !== true ? [] : [`${member}: ${problem ?? PUT_BACK}`],
+    );
     const isUnknown = this.#configuration === null && silent.length < this.members.length;
     const lacks = isUnknown
       ? "the members that answer have no vault, and a new one needs all three"
@@ -146,8 +149,7 @@ export class Quorum {
   /** From the members that answer. It is the right one as soon as two of its disks accept it. */
   async #learnConfiguration(): Promise<Configuration | null> {
     await Promise.all(this.members.map(({ tried }) => tried));
-    const known = this.members.flatMap(({ welcome }) => welcome?.configuration ?? []);
-    this.#configuration = known.toSorted((one, other) => other.number - one.number)[0] ?? null;
+    this.#configuration = presentConfiguration(this.members) ?? null;
     return this.#configuration;
   }
 

@@ -19,6 +19,7 @@ import {
   type Told,
 } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
+import { presentConfiguration } from "./member-states.ts";
 import { MIN_FREE_BYTES } from "./reserve.ts";
 import { PART_BYTES } from "./value-files.ts";
 
@@ -42,13 +43,16 @@ export async function replaceMember({ members, member, vault, clock, onStep }: R
   const fresh = members.find((each) => each.member === member);
   const others = members.filter((each) => each !== fresh);
   if (fresh === undefined) throw unsuitable(`${member} keeps no part of the vault`);
-  const configurations = members.flatMap(({ welcome }) => welcome?.configuration ?? []);
-  const present = configurations.toSorted((one, other) => other.number - one.number)[0];
+  const present = presentConfiguration(members);
   if (present === undefined) throw unsuitable("its members are new. Run `hotspare init`");
   const disk = fresh.welcome?.disk;
   if (disk === undefined) throw silent(fresh);
   if (fresh.welcome?.configuration?.disks.some((entry) => entry.disk === disk) === true) {
     if (present.disks.some((entry) => entry.disk === disk)) {
+      if (fresh.welcome.isBehind === true)
+        throw unsuitable(
+          `the disk of ${member} was put back. It votes again by itself when it has copied from both others`,
+        );
       onStep(`${member} votes already`);
       return present;
     }
@@ -69,11 +73,37 @@ export async function replaceMember({ members, member, vault, clock, onStep }: R
     next = await nextConfiguration(vault, next, kept, { member, disk });
     closed = await end(next);
   }
-  await copied(fresh, others, closed, { clock, onStep });
-  await installOpen(fresh, others, new Set(closed.flatMap(({ open }) => open)));
-  await must(fresh, "admit", { configuration: next });
+  await admit(fresh, others, { closed, configuration: next }, { clock, onStep });
   onStep(`${member} votes`);
   return next;
+}
+
+/**
+ * Gives a disk that was put back what the others know, and its vote. They may be behind, too, as after snapshots of all
+ * machines.
+ * @throws {HotspareError} HS_VAULT_IO if a member is missing, HS_VAULT_UNSUITABLE if another one has lost its disk
+ */
+export async function catchUp(behind: MemberAccess, others: readonly MemberAccess[], options: Waiting): Promise<void> {
+  const configuration = presentConfiguration([behind, ...others]);
+  if (configuration === undefined) throw silent(behind);
+  for (const member of [behind, ...others]) namedIn(configuration, member);
+  const fresh = others.find(({ welcome }) => welcome?.configuration === null);
+  if (fresh !== undefined) throw unsuitable(`${fresh.member} has a new disk`);
+  const closed = await Promise.all(others.map((other) => must(other, "close", { configuration })));
+  await admit(behind, others, { closed, configuration }, options);
+}
+
+type Waiting = Pick<ReplaceOptions, "clock" | "onStep">;
+
+async function admit(
+  fresh: MemberAccess,
+  others: readonly MemberAccess[],
+  { closed, configuration }: { readonly closed: readonly Told<"close">[]; readonly configuration: Configuration },
+  options: Waiting,
+): Promise<void> {
+  await copied(fresh, others, closed, options);
+  await installOpen(fresh, others, new Set(closed.flatMap(({ open }) => open)));
+  await must(fresh, "admit", { configuration });
 }
 
 /**
@@ -101,7 +131,7 @@ async function copied(
   fresh: MemberAccess,
   others: readonly MemberAccess[],
   closed: readonly Told<"close">[],
-  { clock, onStep }: Pick<ReplaceOptions, "clock" | "onStep">,
+  { clock, onStep }: Waiting,
 ): Promise<void> {
   for (const [index, other] of others.entries()) {
     const disk = other.welcome?.disk;
@@ -131,7 +161,13 @@ async function holdUp(fresh: MemberAccess): Promise<string> {
 }
 
 /** Returns the disk of a member that votes. Two that do not vote cannot tell what was decided. */
-function voting(other: MemberAccess, { disks }: Configuration): string {
+function voting(other: MemberAccess, present: Configuration): string {
+  if (other.welcome?.isBehind === true)
+    throw unsuitable(`the disk of ${other.member} was put back to an earlier state, and both other members must vote`);
+  return namedIn(present, other);
+}
+
+function namedIn({ disks }: Configuration, other: MemberAccess): string {
   if (other.welcome === null) throw silent(other);
   const { disk } = other.welcome;
   if (disks.some((entry) => entry.disk === disk)) return disk;

@@ -93,6 +93,11 @@ export class VoteStore {
     return this.#lastDecision;
   }
 
+  /** Numbers further decisions above that one. */
+  skipDecisions(last: number): void {
+    this.keep(LAST_DECISION, Math.max(last, this.#lastDecision), NO_BYTES);
+  }
+
   find(name: string): StoredVote {
     return this.#folders.get(folderOf(name))?.votes.get(leafOf(name)) ?? NONE;
   }
