@@ -165,7 +165,7 @@ class HostStart {
     await scheduler.begin();
     const readStatusFile = this.#begun(this.#readStatusFile);
     const look = { config: () => this.#config, others: () => this.#others(), readStatusFile };
-    const backups = { own: this.#own, vaultPlace: this.#vaultPlace, scheduler, control, ...look };
+    const backups = { own: this.#own, vault, vaultPlace: this.#vaultPlace, scheduler, control, ...look };
     this.#closers.push(startBackups(this.#options, backups));
     this.#startBalancer(scheduler, operations, client);
     this.#closers.push(

@@ -10,7 +10,7 @@ import type { NodeId, PoolId, Sha256 } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import { slot, type Slot } from "../../shared/position.ts";
 import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
-import { oldestBackupMs, type BackupReport } from "../../shared/wire/backup-report.ts";
+import { oldestBackupMs, SOURCE_AWAY, type BackupReport } from "../../shared/wire/backup-report.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import { backupHost, type Copier } from "../core/policy/backup-turn.ts";
 import type { StatusFileReader } from "../vault/host-status-files.ts";
@@ -27,6 +27,8 @@ export interface BackupKeeperOptions {
   readonly others: () => readonly NodeId[];
   readonly reports: () => readonly PoolReport[];
   readonly readStatusFile: StatusFileReader;
+  /** Reads anything from the vault, and rejects if that fails. */
+  readonly tryVault: () => Promise<unknown>;
   readonly open: (place: BackupPlace) => Pick<BackupWorker, "copy" | "stop">;
   /** Receives the state of all backups of this host, after each change. */
   readonly tell: (backups: readonly BackupReport[]) => void;
@@ -152,7 +154,11 @@ export class BackupKeeper {
       Object.assign(kept, { completeMs: beganMs, problem: null } satisfies Partial<Kept>);
     } catch (error) {
       if (signal.aborted) return;
-      const reason = reasonOf(error).replaceAll(/\bthe vault\b/gi, "the place of the backup");
+      // Both places are vaults, so their errors look alike.
+      const reason = await this.#options.tryVault().then(
+        () => reasonOf(error).replaceAll(/\bthe vault\b/gi, "the place of the backup"),
+        () => SOURCE_AWAY,
+      );
       if (kept.problem !== reason) log.error({ pool, to: kept.to, reason }, "the backup failed");
       kept.problem = reason;
     }

@@ -1,8 +1,10 @@
 /** Starts the backups of a host. A cluster without backups pays nothing for them. */
 import { join } from "node:path";
 import type { Config, HostConfig } from "../../shared/config/settings/config.ts";
+import { readHostStatusFile } from "../../shared/formats/host-status-file.ts";
 import { sha256 } from "../../shared/hash.ts";
 import type { NodeId } from "../../shared/ids.ts";
+import type { Vault } from "../../shared/vault/vault.ts";
 import { BackupKeeper } from "../backup/backup-keeper.ts";
 import type { Control } from "../control/control.ts";
 import type { HostPlatform } from "../platform/platform.ts";
@@ -19,6 +21,7 @@ interface StartOptions {
 
 export interface BackupParts {
   readonly own: HostConfig;
+  readonly vault: Pick<Vault, "get" | "hint">;
   readonly vaultPlace: string;
   readonly config: () => Config;
   readonly others: () => readonly NodeId[];
@@ -30,7 +33,7 @@ export interface BackupParts {
 /** Returns a function that stops them. */
 export function startBackups(
   { clock, log, platform }: StartOptions,
-  { own, vaultPlace, config, scheduler, control, ...looking }: BackupParts,
+  { own, vault, vaultPlace, config, scheduler, control, ...looking }: BackupParts,
 ): () => void {
   const { backup: backups, cluster, file } = config();
   if (backups.length === 0) return () => undefined;
@@ -40,6 +43,7 @@ export function startBackups(
     config,
     ...looking,
     reports: () => scheduler.reports(clock.monotonicMs()),
+    tryVault: () => readHostStatusFile(vault, own.id),
     open: ({ to, key }) => {
       const temporary = join(own.data, "backup", sha256(to).slice(0, 8));
       return platform.openBackups({ directory: vaultPlace, to, key, cluster, config: file, temporary });

@@ -2,7 +2,7 @@
 import type { BackupConfig } from "../../shared/config/settings/config.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { placeText } from "../../shared/vault/place-text.ts";
-import { oldestBackupMs } from "../../shared/wire/backup-report.ts";
+import { oldestBackupMs, SOURCE_AWAY } from "../../shared/wire/backup-report.ts";
 import type { HostReport } from "../../shared/wire/reports.ts";
 import type { BackupStatus } from "./status-view.ts";
 import { spanText } from "../../shared/runtime/output/time-text.ts";
@@ -74,6 +74,7 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
     () =>
       "mount its disk on each host's machine; copying then goes on by itself. If the backups were deleted, write another empty folder or prefix into backup[].to, and restart the hosts one after the other",
   ],
+  [SOURCE_AWAY, () => "bring the vault back; copying then goes on by itself"],
   ["is missing in the vault", (pool) => `run hotspare checkpoint --pool ${pool}: the backup goes on from there`],
   ["but a later fence refers to it", () => LOST_FENCE_CURE],
 ];

@@ -20,3 +20,6 @@ const PATIENCE_MS = 120_000;
 
 /** Returns the age above which a backup is late. */
 export const oldestBackupMs = (everyMs: number): number => 2 * everyMs + PATIENCE_MS;
+
+/** The problem of a backup whose own place is not to blame. */
+export const SOURCE_AWAY = "it cannot read the vault from which it copies";

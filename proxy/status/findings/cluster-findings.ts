@@ -5,6 +5,7 @@ import { namesOf, sentence, step, warn, withEvents, type Finding } from "./findi
 import { passingError, setClockOf, trouble, warning } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
 import type { MaintenanceStatus } from "../status-view.ts";
+import { SOURCE_AWAY } from "../../../shared/wire/backup-report.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 
 type Whole = Pick<JudgedView, "backups" | "clockDispute" | "untold" | "self" | "copyOf" | "maintenance">;
@@ -21,7 +22,11 @@ function lateBackups({ backups = [] }: Whole): Finding | null {
   const steps = [...new Set(late.map(lateBackupCure))].map((cure) => step(sentence(cure), "", "hotspare doctor"));
   return {
     ...warn(headline, `${texts.join("; ")}.`, ...steps),
-    lines: late.map((one) => passingError("backup", backupText(one), lateBackupCure(one))),
+    lines: late.map((one) =>
+      passingError("backup", backupText(one), lateBackupCure(one), {
+        follows: one.problem?.includes(SOURCE_AWAY) === true ? [[trouble.vault]] : [],
+      }),
+    ),
   };
 }
 

@@ -22,11 +22,15 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   const other = { tick: 0, role: "standby", isAlive: true, backups: [backupName(backup)] };
   const claim = { slot: 5, hash: "0".repeat(64) };
   const proofs: (() => void)[] = [];
-  const place = { isFull: false, hangs: false };
+  const place = { isFull: false, hangs: false, isVaultAway: false };
+  const tryVault = async (): Promise<void> => {
+    if (place.isVaultAway) throw new Error("The vault failed to read a name");
+  };
   const copy = async (request: BackupRequest): Promise<BackupRequest["upTo"]> => {
     asked.push(request);
     if (place.hangs) await new Promise(() => undefined);
     if (place.isFull) throw new Error("the disk is full");
+    await tryVault();
     return request.upTo;
   };
   const keeper = new BackupKeeper({
@@ -40,6 +44,7 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
       const status = { ...other, pools: [{ pool: POOL, role: other.role, stateHashes: [claim] }] };
       return { status, isHeard: false, askedMs: 0 } as never;
     },
+    tryVault,
     open: () => ({ copy, stop: () => undefined }),
     prove: () => new Promise((resolve) => proofs.push(() => resolve(null))),
     tell: (backups) => (told = backups),
@@ -129,4 +134,13 @@ test.each([
 ])("the backup is made by %s", (_, roles, expected) => {
   const hosts = roles.map((role, at) => ({ host: `host-${at + 1}` as NodeId, role, isAlive: role !== "" }));
   expect(backupHost(hosts)).toBe(expected);
+});
+
+test("a host does not blame the place of the backup while the vault is away", async () => {
+  const { keeper, clock, other, place, told } = keeperOf("standby");
+  other.role = "primary";
+  place.isVaultAway = true;
+  await clock.pass(EVERY_MS);
+  expect(told()).toMatchObject([{ problem: "it cannot read the vault from which it copies" }]);
+  keeper.stop();
 });
