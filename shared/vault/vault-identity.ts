@@ -7,7 +7,8 @@ import { Type, type Static } from "typebox";
 import { Check } from "typebox/schema";
 import { HotspareError } from "../errors.ts";
 import type { VaultId } from "../ids.ts";
-import { keyFileOf } from "./keyed-place.ts";
+import { isBucket } from "./bucket-url.ts";
+import { keyFileOf, withoutKey } from "./keyed-place.ts";
 import { clusterFileName } from "./layout.ts";
 import { isOnMembers } from "./members-place.ts";
 import type { Vault } from "./vault.ts";
@@ -135,6 +136,12 @@ function missing({ directory: place }: VaultLocation, mayBeNew = false): Hotspar
   // The usual text speaks of a share.
   const message = `The ${directory} have no vault. If the cluster is new, run \`hotspare init\`. Otherwise check that their disks are mounted`;
   if (isOnMembers(place)) return new HotspareError("HS_VAULT_MISSING", { directory }, { message });
+  if (isBucket(withoutKey(place)) && !mayBeNew)
+    return new HotspareError(
+      "HS_VAULT_MISSING",
+      { directory },
+      { message: `${directory} is not a vault: it has no cluster.json` },
+    );
   return mayBeNew ? missingFirstVault(directory) : new HotspareError("HS_VAULT_MISSING", { directory });
 }
 

@@ -3,11 +3,13 @@
  * machine's role) and retries temporary failures. It sends the newer checksums only where the store requires them,
  * because other stores do not support them; the vault's files contain their own.
  */
+import type { Agent } from "node:http";
 import { Agent as HttpsAgent } from "node:https";
 import { S3Client } from "@aws-sdk/client-s3";
 import type { Clock } from "../../clock.ts";
 import type { BucketUrl } from "../bucket-url.ts";
 import { Agent as HttpAgent } from "../../net/node-http.ts";
+import { answerOf } from "./bucket-errors.ts";
 import { defaultProvider } from "@aws-sdk/credential-provider-node";
 
 const TRIES = 4;
@@ -17,9 +19,13 @@ const SILENCE_MS = 8000;
 /** Connections of one client; further requests wait for a free one. */
 const CONNECTIONS = { keepAlive: true, maxSockets: 32 };
 
-export function bucketClient({ region, endpoint, pathStyle, credentials, profile }: BucketUrl, clock: Clock): S3Client {
+const SERVER_ERRORS = 500;
+
+/** @param onDoubt is called for each new connection, and each attempt that the store fails: it may have started anew. */
+export function bucketClient(url: BucketUrl, clock: Clock, onDoubt: () => void): S3Client {
+  const { region, endpoint, pathStyle, credentials, profile } = url;
   const where = { ...(credentials !== null && { filepath: credentials }), ...(profile !== null && { profile }) };
-  return new S3Client({
+  const client = new S3Client({
     credentials: freshCredentials(where, clock),
     ...(region !== null && { region }),
     ...(endpoint !== null && { endpoint }),
@@ -31,10 +37,29 @@ export function bucketClient({ region, endpoint, pathStyle, credentials, profile
     requestHandler: {
       connectionTimeout: CONNECT_MS,
       socketTimeout: SILENCE_MS,
-      httpAgent: new HttpAgent(CONNECTIONS),
-      httpsAgent: new HttpsAgent(CONNECTIONS),
+      httpAgent: telling(new HttpAgent(CONNECTIONS), onDoubt),
+      httpsAgent: telling(new HttpsAgent(CONNECTIONS), onDoubt),
     },
   });
+  // Below the retries. A proxy before the store keeps its connections, and answers 502 meanwhile.
+  client.middlewareStack.add(
+    (next) => (request) =>
+      next(request).catch((error: unknown) => {
+        if (answerOf(error).status >= SERVER_ERRORS) onDoubt();
+        throw error;
+      }),
+    { step: "finalizeRequest", priority: "low" },
+  );
+  return client;
+}
+
+function telling<Pool extends Agent>(agent: Pool, onConnection: () => void): Pool {
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (...asked) => {
+    onConnection();
+    return connect(...asked);
+  };
+  return agent;
 }
 
 type Provider = ReturnType<typeof defaultProvider>;

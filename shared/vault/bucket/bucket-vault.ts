@@ -24,8 +24,9 @@ import { assert } from "../../errors.ts";
 import type { Random } from "../../random.ts";
 import { bucketClient } from "./bucket-client.ts";
 import { answerOf, bucketError, isDefiniteFailure } from "./bucket-errors.ts";
-import type { BucketUrl } from "../bucket-url.ts";
-import type { VaultFolder, VaultName } from "../layout.ts";
+import { BucketPresence } from "./bucket-presence.ts";
+import { bucketLabel, type BucketUrl } from "../bucket-url.ts";
+import { clusterFileName, type VaultFolder, type VaultName } from "../layout.ts";
 import { vaultPath } from "../vault-path.ts";
 import type { Content, Pieces, PutResult, Range, Space, Vault } from "../vault.ts";
 
@@ -42,6 +43,11 @@ const MAX_CONFLICTS = 10;
 const CONFLICT_MS = 50;
 const MAX_READS = 3;
 
+/** Errors that say whether a name exists. */
+const OF_CONTENT: ReadonlySet<number> = new Set([404, 412, 416]);
+
+type Ask<T> = (deadline: { readonly abortSignal: AbortSignal }) => Promise<T>;
+
 interface Chances {
   readonly clock: Clock;
   readonly random: Random;
@@ -51,10 +57,13 @@ export class BucketVault implements Vault {
   readonly #url: BucketUrl;
   readonly #client: S3Client;
   readonly #chances: Chances;
+  readonly #presence: BucketPresence;
 
   constructor(url: BucketUrl, chances: Chances) {
     this.#url = url;
-    this.#client = bucketClient(url, chances.clock);
+    const { clock } = chances;
+    this.#presence = new BucketPresence({ directory: bucketLabel(url), clock, look: () => this.#hasClusterFile() });
+    this.#client = bucketClient(url, clock, () => this.#presence.doubt());
     this.#chances = chances;
   }
 
@@ -117,6 +126,7 @@ export class BucketVault implements Vault {
 
   async remove(name: VaultName): Promise<boolean> {
     const at = this.#at(name);
+    if (name === clusterFileName) this.#presence.release();
     try {
       // The deletion does not say whether the file existed.
       await this.#within(DEADLINE_MS, (deadline) => this.#client.send(new HeadObjectCommand(at), deadline));
@@ -235,10 +245,30 @@ export class BucketVault implements Vault {
     }
   }
 
-  async #within<T>(
-    timeoutMs: number,
-    ask: (deadline: { readonly abortSignal: AbortSignal }) => Promise<T>,
-  ): Promise<T> {
+  async #hasClusterFile(): Promise<boolean> {
+    try {
+      const wanted = new HeadObjectCommand(this.#at(clusterFileName));
+      await this.#limited(DEADLINE_MS, (deadline) => this.#client.send(wanted, deadline));
+      return true;
+    } catch (error) {
+      if (answerOf(error).status === 404) return false;
+      throw bucketError(error, { url: this.#url, action: "read", name: clusterFileName });
+    }
+  }
+
+  /** Passes on only what a store with the vault has answered. */
+  async #within<T>(timeoutMs: number, ask: Ask<T>): Promise<T> {
+    await this.#presence.refuseGone();
+    const answer = await this.#limited(timeoutMs, ask).catch(async (error: unknown) => {
+      if (OF_CONTENT.has(answerOf(error).status) && answerOf(error).code !== "NoSuchBucket")
+        await this.#presence.confirm();
+      throw error;
+    });
+    await this.#presence.confirm();
+    return answer;
+  }
+
+  async #limited<T>(timeoutMs: number, ask: Ask<T>): Promise<T> {
     const abort = new AbortController();
     const cancel = deadline(this.#chances.clock, timeoutMs, () => abort.abort());
     try {

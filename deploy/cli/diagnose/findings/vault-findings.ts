@@ -129,6 +129,10 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
     const cure = `${vaultCure(facts, "bring the server of the share and the network to it back")}. ${needed ? "Hosts go on by themselves then" : ""}`;
     return passingError(SUBJECT, reason, cure.trim(), links);
   }
+  if (code === "HS_VAULT_MISSING" && isBucket(directory))
+    return lasting(
+      "check that the store runs with its disk, and that vault.directory and vault.s3.endpoint name the right place; hosts then go on by themselves. Do not run hotspare init to avoid this error",
+    );
   const [denied = "", command] = reason.split(CURE);
   if (command !== undefined) return lastingError(SUBJECT, denied, `run ${command}`, links);
   if (needed)

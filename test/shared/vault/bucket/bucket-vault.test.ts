@@ -52,6 +52,41 @@ describe("a vault in a bucket", () => {
     await store.stop();
   });
 
+  it.each([
+    ["cuts its connections", { type: "cut" }],
+    ["lies behind a proxy", { type: "before", status: 502, code: "BadGateway" }],
+  ] as const)("confirms nothing in a store that %s, and comes back empty", async (_, trouble) => {
+    const range = { offset: 0, maxBytes: 100 };
+    store.objects.set("demo/cluster.json", bytes);
+    await vault.put(name, bytes);
+    const disk = new Map(store.objects);
+    store.objects.clear();
+    store.trouble("PUT", trouble);
+    const [second, third] = [recordName(pool, slot(2)), recordName(pool, slot(3))];
+    const missing = { code: "HS_VAULT_MISSING", message: expect.stringContaining("has lost its vault") };
+    expect(await vault.put(second, bytes)).toMatchObject({ type: "unknown", error: missing });
+    await expect(vault.get(second, range)).rejects.toMatchObject(missing);
+    await expect(vault.get(name, range)).rejects.toMatchObject(missing);
+    await vault.put(third, bytes);
+    expect(store.objects.has(`demo/${third}`)).toBe(false);
+    store.objects.clear();
+    for (const [key, value] of disk) store.objects.set(key, value);
+    expect(await vault.get(second, range)).toBeNull();
+    expect(await vault.put(second, bytes)).toEqual({ type: "created" });
+  });
+
+  it("looks for the vault once a minute while nothing happens, and so finds a bucket that was emptied", async () => {
+    let nowMs = 0;
+    const calm = new BucketVault(store.place, { ...CHANCES, clock: { ...systemClock, monotonicMs: () => nowMs } });
+    store.objects.set("demo/cluster.json", bytes);
+    for (const at of [1, 2, 3]) await calm.put(recordName(pool, slot(at)), bytes);
+    expect(store.asked.filter((asked) => asked.includes("cluster.json"))).toHaveLength(1);
+    store.objects.clear();
+    nowMs = 61_000;
+    expect(await calm.put(name, bytes)).toMatchObject({ type: "unknown", error: { code: "HS_VAULT_MISSING" } });
+    calm.close();
+  });
+
   it("touches nothing outside its prefix", async () => {
     store.objects.set("cluster.json", bytes);
     store.objects.set("demo-2/cluster.json", bytes);
