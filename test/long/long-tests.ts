@@ -38,7 +38,7 @@ export const LONG_TESTS = {
     "test/host/app/http/connection-router.test.ts",
     "test/host/app/jobs/run-jobs.test.ts",
     "test/host/hooks/role-hooks.test.ts",
-    "test/host/program/diagnose-program.test.ts",
+    "test/host/program/process/diagnose-program.test.ts",
     "test/deploy/pool/pool-operations.test.ts",
     "test/deploy/run/host.test.ts",
     "test/host/app/files/pool-uploads.test.ts",

@@ -1,7 +1,7 @@
 /** Looks for what keeps a program from working as a service of the cluster while it runs. People learn it from `hotspare status`. */
-import { request } from "node:http";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import { misnamedIn, outerLinks } from "../data/folder-files.ts";
+import { askProgram } from "./ask-program.ts";
 import type { ProgramHealth } from "./program-health.ts";
 import { endWriterText, otherWriters, type OtherWriter } from "./other-writers.ts";
 import { openTransactionOf, problemOfDatabase, processesBelow } from "./program-problem.ts";
@@ -109,24 +109,9 @@ async function findSilence(
     const nowMs = clock.monotonicMs();
     if (first !== oldest) [oldest, sinceMs] = [first, nowMs];
     if (first === undefined || nowMs - sinceMs < SILENT_MS || signal.aborted) continue;
-    if (!(await isSilent(program.port))) continue;
+    if ((await askProgram({ port: program.port, limitMs: ANSWER_MS, clock })) !== "silent") continue;
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 1000);
     const problem = `${HANGS}: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover --pool ${pool}\` lets it start on another host, which answers them`;
     health.found(problem, 2 * (LOOK_MS + ANSWER_MS));
   }
 }
-
-/** Whether it takes a connection, and says nothing. */
-const isSilent = (port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const sent = request({ host: "127.0.0.1", port, method: "HEAD", path: "/", timeout: ANSWER_MS }, (response) => {
-      response.resume();
-      resolve(false);
-    });
-    sent.on("timeout", () => {
-      resolve(true);
-      sent.destroy();
-    });
-    sent.on("error", () => resolve(false));
-    sent.end();
-  });

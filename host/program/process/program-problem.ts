@@ -84,6 +84,10 @@ const OF_LINES: readonly (readonly [RegExp, string])[] = [
     `the program says "database is locked". If it sets journal_mode=delete or locking_mode=exclusive, remove that; otherwise give its connections a busy_timeout`,
   ],
   [
+    /Restarting '[^']+\.[cm]?[jt]s\b[^']*'/,
+    "node --watch restarts the server, which breaks requests. Start the server without it, and give `hotspare up` the option --watch",
+  ],
+  [
     /\[nodemon\] restarting due to changes/,
     "nodemon restarts the server, which breaks requests. It does so also when files of the cluster change. Start the server without nodemon, and give `hotspare up` the option --watch",
   ],

@@ -5,8 +5,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { request } from "node:http";
 import { sleep, type Clock } from "../../../shared/clock.ts";
+import { askProgram, QUESTION } from "./ask-program.ts";
 
 export interface ProgramOptions {
   /** For a shell. */
@@ -29,8 +29,6 @@ const KILLED = 128 + 9;
 const KILLED_MEANING = ": something killed it, perhaps the system because memory ran out";
 const LOOK_MS = 10;
 const ANSWER_MS = 10_000;
-/** What servers say before their workers run. */
-const NOT_READY: ReadonlySet<number> = new Set([502, 503, 504]);
 const MAX_LINE_LETTERS = 2000;
 
 /** Kills the processes whose environment has the line `$1`. */
@@ -86,12 +84,16 @@ export class ProgramProcess {
 
   /** Resolves when it answers requests. @throws {Error} if it ends before, also by `stop` */
   async ready(): Promise<void> {
+    const { port } = this;
+    let asked = "";
+    const onAsked = (): void => void (asked = ` its host's ${QUESTION}`);
     const ended = this.ended.then((how) => {
-      throw new Error(`before it answered on $PORT (${this.port}), ${how}`);
+      throw new Error(`before it answered${asked} on $PORT (${port}), ${how}`);
     });
     ended.catch(() => undefined);
     for (;;) {
-      const answer = await Promise.race([answerOf(this.port), ended]);
+      const asking = askProgram({ port, limitMs: ANSWER_MS, clock: this.#options.clock, onAsked });
+      const answer = await Promise.race([asking, ended]);
       if (answer === "ready") return;
       this.#isForeign = answer === "foreign";
       await sleep(this.#options.clock, LOOK_MS);
@@ -151,21 +153,6 @@ function endText(code: number | null, signal: string | null, command: string): s
     : "";
   const meaning = code === 0 ? `. It must stay in the foreground${plugin}` : code === KILLED ? KILLED_MEANING : "";
   return `the program ended with exit code ${code}${meaning}`;
-}
-
-function answerOf(port: number): Promise<"ready" | "none" | "foreign"> {
-  return new Promise((resolve) => {
-    const sent = request({ host: "127.0.0.1", port, method: "HEAD", path: "/", timeout: ANSWER_MS }, (response) => {
-      response.resume();
-      resolve(NOT_READY.has(response.statusCode ?? 502) ? "none" : "ready");
-    });
-    sent.on("timeout", () => sent.destroy());
-    sent.on("error", (error: NodeJS.ErrnoException) => {
-      const { code = "" } = error;
-      resolve(code === "ECONNRESET" || code.startsWith("HPE_") ? "foreign" : "none");
-    });
-    sent.end();
-  });
 }
 
 function freePort(): Promise<number> {

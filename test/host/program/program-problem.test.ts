@@ -147,6 +147,11 @@ test("the problem of a program with a locked database is its journal mode", () =
   expect(problemOfLine("the database is open")).toBeNull();
 });
 
+test("the problem of a server that node --watch restarts is that option", () => {
+  expect(problemOfLine("\u001Bc\u001B[32mRestarting 'server.js'\u001B[39m")).toContain("node --watch restarts");
+  expect(problemOfLine("Restarting the mailer")).toBeNull();
+});
+
 test("the problem of a server that nodemon restarts is nodemon", () => {
   expect(problemOfLine("\u001B[32m[nodemon] restarting due to changes...\u001B[39m")).toContain("without nodemon");
 });

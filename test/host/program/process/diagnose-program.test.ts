@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
-import { diagnoseProgram } from "../../../host/program/process/diagnose-program.ts";
-import { quickClock } from "../../quick-clock.ts";
-import { until } from "../../until.ts";
+import { diagnoseProgram } from "../../../../host/program/process/diagnose-program.ts";
+import { quickClock } from "../../../quick-clock.ts";
+import { until } from "../../../until.ts";
 
 const SERVER = `const server = require("node:http").createServer((_, answer) => answer.end());
   server.listen(0, "127.0.0.1", () => console.log(server.address().port))`;

@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { hasProgramOn } from "../../../host/program/process/program-process.ts";
-import { root } from "../../source-code.ts";
-import { until } from "../../until.ts";
+import { hasProgramOn } from "../../../../host/program/process/program-process.ts";
+import { root } from "../../../source-code.ts";
+import { until } from "../../../until.ts";
 
 test.runIf(process.platform === "linux")(
   "a host that is killed just when it starts a program leaves none",
