@@ -89,7 +89,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     const known = rows.map((row) => String(row["path"]));
     const edit = editOf(data, { known, newer, changed });
     if (edit?.isEmptied) health.noticed(published.isOwn(data) ? restoredData(data, known) : movedData(data, known));
-    else if (edit !== null) {
+    else if (edit !== null && !left.isElsewhere) {
       const news = takenData(`${data}${edit.numbers}`, access);
       const folder = await takeEdited(options, rows);
       // Not before: while somebody has a database locked, or the vault is away, the host tries again.

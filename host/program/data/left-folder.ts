@@ -4,15 +4,16 @@
  */
 import { createHash } from "node:crypto";
 import { existsSync, lstatSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import type { FastifyBaseLogger } from "fastify";
 import { rest, type Clock } from "../../../shared/clock.ts";
 import { reasonOf } from "../../../shared/errors.ts";
+import { sha256 } from "../../../shared/hash.ts";
 import { machineStart } from "../../../shared/vault/folder-life.ts";
 import { filesBelow, stateOf } from "./folder-files.ts";
 
 /** A note that was cut off says nothing. */
-const NOTE = /^(\d+) ([\w-]*) ([0-9a-f]{64}|used)$/;
+const NOTE = /^(\d+) ([\w-]*) (?:([0-9a-f]{64}) ([0-9a-f]{16} [0-9a-f]{16})|used)$/;
 const USED = "used";
 /** The host renews the note so often while the program runs. */
 const USE_MS = 1000;
@@ -24,6 +25,14 @@ const LATE_MS = 2 * USE_MS;
 const POWER_CUT_MS = 60_000;
 /** Empty folders change when a file in them is deleted, and the index of a log while SQLite closes it. */
 const NO_CONTENT = /\/$|-shm$/;
+
+interface Note {
+  /** The epoch. */
+  readonly left: number;
+  readonly boot: string;
+  readonly state: string;
+  readonly places: readonly string[];
+}
 
 interface UseOptions {
   readonly clock: Clock;
@@ -56,7 +65,7 @@ export class LeftFolder {
    * program ran. If that was another one, this one lacks acknowledged writes, and the pool must never take it as it is.
    */
   leave(epoch: number, used = this.#data): void {
-    const state = used === this.#data ? this.#state() : USED;
+    const state = used === this.#data ? `${this.#state()} ${this.#places().join(" ")}` : USED;
     writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${state}`);
   }
 
@@ -90,6 +99,12 @@ export class LeftFolder {
     return Number(left) + 1 === epoch && state !== this.#state();
   }
 
+  /** Whether the host has left another folder than the one that its configuration names now. This one may then be much older. */
+  get isElsewhere(): boolean {
+    const places = this.#read()?.places ?? [];
+    return places.length > 0 && !this.#places().some((place) => places.includes(place));
+  }
+
   /** Returns the files that somebody has changed since this host used them. `isAlone`: no other host may have done that. */
   changedSince(epoch: number, isAlone: boolean): readonly string[] {
     const { left, boot, state } = this.#read() ?? {};
@@ -115,11 +130,16 @@ export class LeftFolder {
     rmSync(this.#note, { force: true });
   }
 
-  #read(): { readonly left: number; readonly boot: string; readonly state: string } | null {
+  /** The path, and what stays when somebody moves the whole project. */
+  #places(): readonly string[] {
+    return [this.#data, relative(this.#note, this.#data)].map((path) => sha256(path).slice(0, 16));
+  }
+
+  #read(): Note | null {
     const found = existsSync(this.#note) ? NOTE.exec(readFileSync(this.#note, "utf8")) : null;
     if (found === null) return null;
-    const [, left, boot = "", state = ""] = found;
-    return { left: Number(left), boot, state };
+    const [, left, boot = "", state = USED, places] = found;
+    return { left: Number(left), boot, state, places: places?.split(" ") ?? [] };
   }
 
   #state(): string {

@@ -278,12 +278,33 @@ test.runIf(process.platform === "linux")("a host names a process that is left wi
   expect(notices).toEqual([expect.stringMatching(new RegExp(`^process ${child.pid} .*open the file again$`, "s"))]);
 });
 
-test("a host says that a pool keeps its data if the configuration names the folder of another server", async () => {
-  leave(1);
-  data = join(root, "other");
-  mkdirSync(data);
-  writeFileSync(inData("customers.txt"), "of another server");
+function configure(name: string): void {
+  data = join(root, name);
+  mkdirSync(data, { recursive: true });
   left = new LeftFolder(join(root, "left"), data);
+}
+
+test("a pool keeps its data if the configuration names another folder, and then the first one again", async () => {
+  leave(1);
+  configure("dta");
+  await serve(2);
+  writeFileSync(inData("uploads", "sofa"), "acknowledged");
+  publish();
+  leave(2);
+  configure("data");
   await serve(3);
-  expect(notices).toEqual([expect.stringMatching(/had other files .* give that a pool with another id$/)]);
+  expect(readFileSync(inData("uploads", "sofa"), "utf8")).toBe("acknowledged");
+  expect(notices).toEqual([expect.stringContaining("dta is a new folder for this pool")]);
 });
+
+test.each([2, 3])(
+  "a pool keeps its data in epoch %i if the configuration names the folder of another server",
+  async (epoch) => {
+    leave(1);
+    configure("other");
+    writeFileSync(inData("customers.txt"), "of another server");
+    await serve(epoch);
+    expect(readFileSync(inData("uploads", "lamp"), "utf8")).toBe("lamp");
+    expect(notices).toEqual([expect.stringMatching(/had other files .* give that a pool with another id$/)]);
+  },
+);
