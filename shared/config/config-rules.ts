@@ -92,7 +92,9 @@ function checkGossip({ proxies }: Draft, values: ConfigValues): void {
 function checkWildcards({ proxies, hosts }: Draft, values: ConfigValues): void {
   const refuse = (address: Address, key: SettingKey, at: number): void => {
     if (!isWildcard(address)) return;
-    throw values.conflict(key, [at], formatAddress(address), "an address at which other machines reach this node");
+    const hint = key.endsWith(".advertise") && !values.isWritten(key, at) ? ". Add this key beside listen" : "";
+    const accepted = `an address at which other machines reach this node${hint}`;
+    throw values.conflict(key, [at], formatAddress(address), accepted);
   };
   for (const [at, proxy] of proxies.entries()) {
     refuse(proxy.advertise, "proxies[].advertise", at);
@@ -121,6 +123,16 @@ function checkServerData({ pools, hosts, vault, backup }: Draft, values: ConfigV
   const members = vault.members.map(({ folder }) => folder);
   for (const [at, { data: server }] of pools.entries()) {
     if (server === null) continue;
+    const other = pools
+      .slice(0, at)
+      .find(({ data }) => data !== null && (isWithin(data, server) || isWithin(server, data)));
+    if (other !== undefined)
+      throw values.conflict(
+        "pools[].data",
+        [at],
+        server,
+        `a folder apart from ${other.data}, which pool ${other.id} has`,
+      );
     const inside = backup.findIndex(({ to }) => `${to}/`.startsWith(`${server}/`));
     const outside = `a place outside ${server}, or each backup would contain the ones before it`;
     if (inside !== -1) throw values.conflict("backup[].to", [inside], backup[inside]?.to ?? "", outside);

@@ -341,6 +341,24 @@ const CASES: Readonly<Record<string, Case>> = {
     found: "which lies in /cluster/data/host-b/pools",
     accepted: "nothing but the server's data",
   },
+  "two servers with one data folder": {
+    text: add(
+      "pools: [{ id: main, run: ./a, data: ./shop }, { id: blog, run: ./b, data: ./shop, routes: [{ path: /b }] }]",
+    ),
+    line: 9,
+    key: "pools[1].data",
+    found: "/cluster/shop",
+    accepted: "apart from /cluster/shop, which pool main has",
+  },
+  "a server's data folder around that of another": {
+    text: add(
+      "pools: [{ id: main, run: ./a, data: ./a/b }, { id: blog, run: ./b, data: ./a, routes: [{ path: /b }] }]",
+    ),
+    line: 9,
+    key: "pools[1].data",
+    found: "/cluster/a",
+    accepted: "apart from /cluster/a/b",
+  },
   "a server's data folder in the vault": {
     text: add("pools: [{ id: main, run: ./server, data: ./vault/shop }]"),
     line: 9,
