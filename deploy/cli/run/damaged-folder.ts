@@ -6,6 +6,8 @@ import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
+import { namesIn } from "../../../shared/local-files.ts";
+import { clusterFileName } from "../../../shared/vault/layout.ts";
 import { isInside } from "../../../shared/vault/mount.ts";
 
 const RESCUE = 'docs/troubleshooting.md, "When the vault is gone"';
@@ -36,7 +38,11 @@ export function withoutVault(error: unknown, { file, vault, pools, hosts }: Conf
     servers.length === pools.length && servers.every((data) => existsSync(data))
       ? `The data of the server is still in ${servers.join(", ")}. Move ${folder} away, and start again with the same --run and --data`
       : withoutServer;
-  const message = `The vault ${directory} is gone: it has no cluster.json. ${advice}`;
+  const beside = namesIn(folder).find((name) => existsSync(join(folder, name, clusterFileName)));
+  const message =
+    beside === undefined
+      ? `The vault ${directory} is gone: it has no cluster.json. ${advice}`
+      : `${directory} has no vault, but ${join(folder, beside)} has one. Check vault.directory in ${file}`;
   return new HotspareError("HS_VAULT_MISSING", { directory }, { cause: error, message });
 }
 

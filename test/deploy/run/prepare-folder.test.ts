@@ -145,6 +145,12 @@ test("up without its vault sends the owner of documents to the hosts' data, and 
   expect(error).not.toContain("init");
 });
 
+test("up names the vault that lies beside a mistyped one", async () => {
+  const folder = await cluster();
+  renameSync(join(folder, "vault"), join(folder, "valt"));
+  await expect(prepareFolder({ folder }, SILENT)).rejects.toThrow(/valt has one\. Check vault\.directory in /);
+});
+
 test("up without its vault and the hosts' data says what else to delete, and that works", async () => {
   const folder = await cluster();
   rmSync(join(folder, "vault"), { recursive: true });
