@@ -24,9 +24,10 @@ export interface StandaloneChoice {
 export async function runStandalone(choice: StandaloneChoice): Promise<void> {
   const { app, data, listen, trust = [], worker, workers: count } = choice;
   const workers = { ...(worker !== undefined && { module: worker }), ...(count !== undefined && { count }) };
+  // Before its log says that it listens: a script may answer that line with a signal.
+  const stopped = nextStopSignal().then(() => void nextStopSignal().then(killSelf));
   const service = await serve(isAppPath(app) ? resolve(app) : app, { standalone: true, data, listen, trust, workers });
-  await nextStopSignal();
-  void nextStopSignal().then(killSelf);
+  await stopped;
   await service.close();
   process.exit(0);
 }

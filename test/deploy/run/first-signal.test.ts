@@ -45,3 +45,13 @@ hosts: [${hosts.map((host) => `{ id: ${host}, ${at(...keys)}, data: ./${host} }`
   const { stdout } = await run(process.execPath, ["--require", "./signal.cjs", MAIN, kind, "--id", id], { cwd });
   expect(stdout).toContain(said);
 });
+
+test("a standalone host stops in order from the moment at which it says that it serves", async () => {
+  const cwd = mkdtempSync(join(tmpdir(), "hotspare-signal-"));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  writeFileSync(join(cwd, "signal.cjs"), SIGNAL_AT_LINE.replace(` listens"`, "serving standalone"));
+  const [port] = await freePorts(1);
+  const args = ["host", "--standalone", "--app", "spaces", "--data", "data", "--listen", `127.0.0.1:${port}`];
+  const ended = promisify(execFile)(process.execPath, ["--require", "./signal.cjs", MAIN, ...args], { cwd });
+  expect((await ended).stdout).toContain("serving standalone");
+});
