@@ -50,7 +50,7 @@ function send(asked: RequestOptions, { port, limitMs, onAsked }: AskOptions): Pr
     const end = (answer: ProgramAnswer, server = ""): void => resolve({ answer, server });
     const sent = request({ ...asked, host: "127.0.0.1", port, timeout: limitMs, agent: false }, (response) => {
       response.on("error", () => undefined).resume();
-      end(NOT_READY.has(response.statusCode ?? 502) ? "none" : "ready", response.headers.server);
+      end(NOT_READY.has(response.statusCode ?? 502) ? "none" : "ready", String(response.headers["server"]));
     });
     sent.on("socket", (socket) => socket.once("connect", () => onAsked?.()));
     sent.on("timeout", () => end("silent"));

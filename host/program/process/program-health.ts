@@ -48,7 +48,8 @@ export class ProgramHealth {
   #lastLine = "";
   /** Since its start. */
   readonly #error = new LastError();
-  #hasOutput = false;
+  /** When it wrote its last line; `null`: not since its start. */
+  #outputMs: number | null = null;
   /** When it wrote its last error; `null`: not since its start. */
   #errorMs: number | null = null;
   /** The first and the last failure of a series. */
@@ -74,6 +75,11 @@ export class ProgramHealth {
   /** Starts since the program answered last. */
   get starts(): number {
     return this.#starts;
+  }
+
+  /** For how long it has printed nothing. */
+  get quietMs(): number {
+    return this.#options.clock.monotonicMs() - (this.#outputMs ?? this.#startedMs);
   }
 
   /** For how long it has failed again and again, also if other hosts tried it meanwhile in vain. */
@@ -143,7 +149,7 @@ export class ProgramHealth {
     this.#startedMs = this.#options.clock.monotonicMs();
     this.#state = "starts";
     this.#error.clear();
-    [this.#hasOutput, this.#errorMs] = [false, null];
+    [this.#outputMs, this.#errorMs] = [null, null];
     this.#stored = undefined;
     this.#idleWrites = 0;
   }
@@ -175,7 +181,8 @@ export class ProgramHealth {
     if (error !== null) this.#lastLine = error;
     const ageMs = nowMs - (this.#errorMs ?? nowMs);
     const age = ageMs < UNRELATED_MS ? "" : `, ${Math.round(ageMs / SECOND_MS)} s earlier and perhaps unrelated`;
-    const said = !this.#hasOutput ? "" : `. Its last ${error === null ? "line" : "error"}${age}: ${this.#lastLine}`;
+    const said =
+      this.#outputMs === null ? "" : `. Its last ${error === null ? "line" : "error"}${age}: ${this.#lastLine}`;
     this.#failure = `${reason}${said}`.slice(0, MAX_LETTERS);
     this.#options.failures.ended(this.#failure);
     this.#options.log.error({ reason: this.#failure, restMs }, "the program does not run");
@@ -204,7 +211,7 @@ export class ProgramHealth {
 
   readonly onLine = (line: string): void => {
     this.#lastLine = stripVTControlCharacters(line);
-    this.#hasOutput = true;
+    this.#outputMs = this.#options.clock.monotonicMs();
     if (this.#error.read(line)) this.#errorMs = this.#options.clock.monotonicMs();
     this.#options.log.info({ program: true }, line);
     const problem = problemOfLine(line);

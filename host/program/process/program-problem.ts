@@ -37,7 +37,7 @@ export function problemOfPort({
     return `the program listens on $PORT (${port}), but does not answer HTTP. For example, php-fpm needs nginx in front of it`;
   if (found.length === 0 || found.includes(port)) return null;
   const ports = [...new Set(found)].join(" and ");
-  return `the program listens on port ${ports}, not on $PORT (${port}). Let it read PORT, or add $PORT to its command`;
+  return `the program listens on port ${ports}, not on $PORT (${port}). Unless it is still starting, let it read PORT, or add $PORT to its command`;
 }
 
 /** For databases outside of `data`, which stay behind at a takeover. `hasDatabase`: there is one in `data`, too. */

@@ -20,6 +20,8 @@ const LOOK_MS = 2000;
 const FIRST_MS = 10_000;
 /** A start may take so many times as long as the longest one that the pool remembers. */
 const SLOWER = 3;
+/** A program on the wrong port may print for ever. */
+const PROGRESS_MS = 5 * 60_000;
 
 /** @throws {Error} if the program ends before, also by `stop`, or listens elsewhere for too long */
 export async function untilAnswers(program: ProgramProcess, options: AnswerOptions): Promise<void> {
@@ -49,8 +51,10 @@ async function findProblem(
     if (signal.aborted) return null;
     const problem = problemOfPort(program);
     if (problem === null) continue;
-    health.found(problem, 2 * LOOK_MS);
     const [longest] = await access.read({ type: "local" }, startsOf).catch(() => []);
+    // A program that has served this pool knows $PORT, so its output is probably progress.
+    if (longest !== undefined && health.quietMs < FIRST_MS && clock.monotonicMs() - beganMs < PROGRESS_MS) continue;
+    health.found(problem, 2 * LOOK_MS);
     const patienceMs = Math.max(FIRST_MS * 2 ** (health.starts - 1), SLOWER * (longest?.ms ?? 0));
     if (clock.monotonicMs() - beganMs >= patienceMs) return problem;
   }
