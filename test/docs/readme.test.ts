@@ -33,10 +33,13 @@ describe("the documentation", () => {
     expect(named.map(([, archive, shown]) => archive ?? shown).filter((found) => found !== version)).toEqual([]);
   });
 
-  it("shows a configuration for several machines that is accepted", () => {
-    const shown = /```yaml\n(cluster:[\s\S]*?)```/.exec(textOf("docs/install.md"))?.[1] ?? "";
+  it.each([
+    ["docs/install.md", 3],
+    ["docs/two-machines.md", 2],
+  ])("shows a configuration in %s that is accepted", (page, machines) => {
+    const shown = /```yaml\n(cluster:[\s\S]*?)```/.exec(textOf(page))?.[1] ?? "";
     const { hosts, proxies } = configOf(shown);
-    expect([hosts.length, proxies.length]).toEqual([3, 3]);
+    expect([hosts.length, proxies.length]).toEqual([machines, machines]);
   });
 });
 
