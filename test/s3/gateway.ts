@@ -98,7 +98,7 @@ export class Gateway {
     const user = ["--uid=vault", "--display-name=vault", `--access-key=${key}`, `--secret-key=${secret}`];
     this.#run("radosgw-admin", ...CONFIG, "-n", "client.rgw", "user", "create", ...user);
     Object.assign(process.env, this.credentials);
-    const client = bucketClient(this.place, systemClock);
+    const client = bucketClient(this.place, systemClock, () => undefined);
     await client.send(new CreateBucketCommand({ Bucket: bucket }));
     client.destroy();
   }

@@ -38,8 +38,10 @@ export function isDefiniteFailure(error: unknown): boolean {
 }
 
 /** Errors that a retry cannot mends at once, and time may: a role of this machine comes with its network. */
-const NO_CREDENTIALS =
-  "found no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or vault.s3.credentials, or give this machine a role";
+const noCredentials = ({ credentials, profile }: BucketUrl): string =>
+  credentials === null
+    ? "found no credentials. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY or vault.s3.credentials, or give this machine a role"
+    : `found no credentials in ${credentials}. This user must be able to read that file, and it needs the three lines [${profile ?? "default"}], aws_access_key_id = … and aws_secret_access_key = …`;
 
 const UNKNOWN_KEY = "the store does not know this access key";
 const WRONG_CLOCK = "this machine's clock is wrong by more than 15 minutes";
@@ -69,7 +71,7 @@ export function bucketError(error: unknown, { url, action, name }: BucketFaultCo
   const options = { cause: error };
   const access = accessOf(action);
   if (code === "CredentialsProviderError")
-    return new HotspareError("HS_VAULT_UNWRITABLE", { action: access, directory, reason: NO_CREDENTIALS }, options);
+    return new HotspareError("HS_VAULT_UNWRITABLE", { action: access, directory, reason: noCredentials(url) }, options);
   const unusable = reasonOf(error).includes("Region is missing") ? NO_REGION : UNUSABLE[code]?.(url);
   if (unusable !== undefined) return new HotspareError("HS_VAULT_UNSUITABLE", { directory, reason: unusable }, options);
   const detail = status === 0 ? reasonOf(error) : `${code} (${status}): ${reasonOf(error)}`;

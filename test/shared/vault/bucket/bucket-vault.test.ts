@@ -8,6 +8,7 @@ import { slot } from "../../../../shared/position.ts";
 import { systemRandom } from "../../../../shared/random.ts";
 import type { Clock } from "../../../../shared/clock.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
+import { bucketError } from "../../../../shared/vault/bucket/bucket-errors.ts";
 import { BucketVault } from "../../../../shared/vault/bucket/bucket-vault.ts";
 import { formatBucketUrl, parseBucketUrl } from "../../../../shared/vault/bucket-url.ts";
 import { checkpointImageName, recordFolder, recordName } from "../../../../shared/vault/layout.ts";
@@ -85,6 +86,12 @@ describe("a vault in a bucket", () => {
     nowMs = 61_000;
     expect(await calm.put(name, bytes)).toMatchObject({ type: "unknown", error: { code: "HS_VAULT_MISSING" } });
     calm.close();
+  });
+
+  it("names the file of credentials that lacks its profile", () => {
+    const url = { ...store.place, credentials: "/etc/hotspare/bucket-key" };
+    const { message } = bucketError({ name: "CredentialsProviderError" }, { url, action: "read", name });
+    expect(message).toMatch(/no credentials in \/etc\/hotspare\/bucket-key\. .* \[default\], aws_access_key_id = /);
   });
 
   it("touches nothing outside its prefix", async () => {
