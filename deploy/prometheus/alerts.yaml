@@ -45,8 +45,14 @@ groups:
           summary: "{{ $labels.instance }} cannot have the address {{ $labels.address }}, or another machine uses it"
           runbook: docs/monitoring.md#address-unusable
       - alert: HotspareNoFitStandby
+        # A standby that no proxy reaches takes nothing over.
         expr: >-
-          sum by (cluster, pool) (hotspare_is_standby * (1 - hotspare_unfit) * (1 - hotspare_alarm)) == 0
+          sum by (cluster, pool) (
+            hotspare_is_standby * (1 - hotspare_unfit) * (1 - hotspare_alarm)
+            unless on (cluster, instance) (
+              hotspare_info and on (cluster, host) max by (cluster, host) (hotspare_proxy_host_up) == 0
+            )
+          ) == 0
           unless on (cluster, pool) (hotspare_pool_exported == 1 or hotspare_pool_alone == 1)
         for: 5m
         labels: { severity: critical }
@@ -74,6 +80,16 @@ groups:
         annotations:
           summary: "Host {{ $labels.instance }} does not answer"
           runbook: docs/monitoring.md#host-down
+      - alert: HotspareHostUnreached
+        expr: >-
+          max by (cluster, host) (hotspare_proxy_host_up) == 0
+          and on (cluster, host) hotspare_info
+          unless on (cluster, host) label_replace(hotspare_offline == 1, "host", "$1", "node", "(.+)")
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Host {{ $labels.host }} runs, but no proxy can use it"
+          runbook: docs/monitoring.md#host-unreached
       - alert: HotspareProxyDown
         # Finds the instance of a node that an operator took offline, by its last metrics.
         expr: >-
@@ -176,6 +192,13 @@ groups:
         annotations:
           summary: "Nodes run with different configurations"
           runbook: docs/monitoring.md#configurations-differ
+      - alert: HotspareConfigurationUnusable
+        expr: hotspare_config_problem == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its configuration file, and would not start again"
+          runbook: docs/monitoring.md#configuration-unusable
       - alert: HotspareCertificateExpires
         # Certificates for a few days are due later. Nodes of version 0.1.0 do not say when.
         expr: >-

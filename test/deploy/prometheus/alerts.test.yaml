@@ -134,6 +134,51 @@ tests:
           - exp_labels: { cluster: "shop", pool: "main", severity: "critical" }
             exp_annotations:
               { summary: "No host could take over pool main", runbook: "docs/monitoring.md#no-fit-standby" }
+  - name: a firewall keeps the proxies from the only standby
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_info{instance="a", job="hotspare-hosts", cluster="shop", host="host-a"}', values: "1x10" }
+      - {
+          series: 'hotspare_is_standby{instance="a", job="hotspare-hosts", cluster="shop", pool="main"}',
+          values: "0x10",
+        }
+      - { series: 'hotspare_unfit{instance="a", job="hotspare-hosts", cluster="shop", pool="main"}', values: "0x10" }
+      - { series: 'hotspare_alarm{instance="a", job="hotspare-hosts", cluster="shop", pool="main"}', values: "0x10" }
+      - { series: 'hotspare_info{instance="b", job="hotspare-hosts", cluster="shop", host="host-b"}', values: "1x10" }
+      - {
+          series: 'hotspare_is_standby{instance="b", job="hotspare-hosts", cluster="shop", pool="main"}',
+          values: "1x10",
+        }
+      - { series: 'hotspare_unfit{instance="b", job="hotspare-hosts", cluster="shop", pool="main"}', values: "0x10" }
+      - { series: 'hotspare_alarm{instance="b", job="hotspare-hosts", cluster="shop", pool="main"}', values: "0x10" }
+      - { series: 'hotspare_proxy_host_up{instance="p", cluster="shop", host="host-a"}', values: "1x10" }
+      - { series: 'hotspare_proxy_host_up{instance="p", cluster="shop", host="host-b"}', values: "0x10" }
+      - { series: 'hotspare_proxy_host_up{instance="p", cluster="shop", host="host-c"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: HotspareNoFitStandby
+        exp_alerts:
+          - exp_labels: { cluster: "shop", pool: "main", severity: "critical" }
+            exp_annotations:
+              { summary: "No host could take over pool main", runbook: "docs/monitoring.md#no-fit-standby" }
+      - eval_time: 7m
+        alertname: HotspareHostUnreached
+        exp_alerts:
+          - exp_labels: { cluster: "shop", host: "host-b", severity: "warning" }
+            exp_annotations:
+              { summary: "Host host-b runs, but no proxy can use it", runbook: "docs/monitoring.md#host-unreached" }
+  - name: a configuration file has a mistake
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_config_problem{instance="a", cluster="shop"}', values: "1x20" }
+    alert_rule_test:
+      - eval_time: 17m
+        alertname: HotspareConfigurationUnusable
+        exp_alerts:
+          - exp_labels: { cluster: "shop", instance: "a", severity: "warning" }
+            exp_annotations:
+              summary: "a cannot use its configuration file, and would not start again"
+              runbook: "docs/monitoring.md#configuration-unusable"
   - name: one fit standby is enough
     interval: 1m
     input_series:
