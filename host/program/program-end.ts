@@ -1,4 +1,5 @@
 /** Why a program that this host ran has ended, and who is to blame. */
+import { Overdue } from "./process/until-answers.ts";
 import { accessProblem, readOnlyProblem } from "../../shared/vault/access-problem.ts";
 import { isDiskFailure } from "../../shared/vault/data-failure.ts";
 import { asTemporary } from "../commit/batch-error.ts";
@@ -11,6 +12,8 @@ export interface ProgramEnd {
   readonly vault: HotspareError | null;
   /** This host's own disk is full or broken: another start here would fail in the same way. */
   readonly isOfDisk: boolean;
+  /** Requests have waited long for this start already. */
+  readonly isOverdue?: boolean;
 }
 
 /** A program that cannot make its first file says only "unable to open database file". @param data its folder. */
@@ -25,7 +28,12 @@ export function endByError(error: unknown, data: string): ProgramEnd {
   if (isHotspareError(error) && error.code === "HS_NOT_PRIMARY") return { reason: null, vault: null, isOfDisk: false };
   const vault = isOfVault(error) ? asTemporary(error) : null;
   const denied = isDenied(error) ? (readOnlyProblem(data) ?? accessProblem(data)) : null;
-  return { reason: denied ?? reasonOf(vault ?? error), vault, isOfDisk: isDiskFailure(error) };
+  return {
+    reason: denied ?? reasonOf(vault ?? error),
+    vault,
+    isOfDisk: isDiskFailure(error),
+    isOverdue: error instanceof Overdue,
+  };
 }
 
 export const isOfVault = (error: unknown): error is HotspareError =>

@@ -242,13 +242,13 @@ export class ProgramRunner implements PrimaryTask {
   }
 
   /** Offers the pool to other hosts. Requests fail only if none is there, and the program has failed again and again. */
-  async #fail({ vault, isOfDisk }: ProgramEnd, hasFailedBefore: boolean): Promise<void> {
+  async #fail({ vault, isOfDisk, isOverdue = false }: ProgramEnd, hasFailedBefore: boolean): Promise<void> {
     this.#failures += 1;
     const { starts, failingMs } = this.#health;
     const waiting = this.#awaited;
     const ofProgram = isOfDisk ? "its disk is full or broken" : "its program fails again and again";
     const cause = vault === null ? ofProgram : `it cannot use the vault: ${vault.message}`;
-    const next = nextHosts(this.#failures, hasFailedBefore || isOfDisk);
+    const next = nextHosts(this.#failures, hasFailedBefore || isOfDisk || isOverdue);
     // Requests wait for the other host.
     if (next !== null && (await this.giveUp(cause, next))) return;
     if (starts <= MANY_FAILURES) return;

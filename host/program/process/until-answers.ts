@@ -20,8 +20,13 @@ const LOOK_MS = 2000;
 const FIRST_MS = 10_000;
 /** A start may take so many times as long as the longest one that the pool remembers. */
 const SLOWER = 3;
+/** For a program that has served the pool: as long as the three first starts of another one together. */
+const KNOWN_MS = 70_000;
 /** A program on the wrong port may print for ever. */
 const PROGRESS_MS = 5 * 60_000;
+
+/** The program has had its time on this host, so another one should try. */
+export class Overdue extends Error {}
 
 /** @throws {Error} if the program ends before, also by `stop`, or listens elsewhere for too long */
 export async function untilAnswers(program: ProgramProcess, options: AnswerOptions): Promise<void> {
@@ -34,7 +39,7 @@ export async function untilAnswers(program: ProgramProcess, options: AnswerOptio
 function listensElsewhere(program: ProgramProcess, options: AnswerOptions, signal: AbortSignal): Promise<never> {
   return new Promise((_, reject) => {
     void findProblem(program, options, signal).then((problem) => {
-      if (problem !== null) reject(new Error(problem));
+      if (problem !== null) reject(problem);
     });
   });
 }
@@ -44,7 +49,7 @@ async function findProblem(
   program: ProgramProcess,
   { access, health, clock }: AnswerOptions,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<Error | null> {
   const beganMs = clock.monotonicMs();
   for (;;) {
     await sleep(clock, LOOK_MS, signal).catch(() => undefined);
@@ -55,7 +60,9 @@ async function findProblem(
     // A program that has served this pool knows $PORT, so its output is probably progress.
     if (longest !== undefined && health.quietMs < FIRST_MS && clock.monotonicMs() - beganMs < PROGRESS_MS) continue;
     health.found(problem, 2 * LOOK_MS);
-    const patienceMs = Math.max(FIRST_MS * 2 ** (health.starts - 1), SLOWER * (longest?.ms ?? 0));
-    if (clock.monotonicMs() - beganMs >= patienceMs) return problem;
+    const firstMs = longest === undefined ? FIRST_MS : KNOWN_MS;
+    const patienceMs = Math.max(firstMs * 2 ** (health.starts - 1), SLOWER * (longest?.ms ?? 0));
+    if (clock.monotonicMs() - beganMs >= patienceMs)
+      return longest === undefined ? new Error(problem) : new Overdue(problem);
   }
 }

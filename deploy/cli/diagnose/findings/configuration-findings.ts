@@ -34,19 +34,9 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     ...proxies(config),
     ...parking(config),
     ...told(facts),
-    ...apps(facts),
     ...hooks(facts),
   ];
 }
-
-const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
-  missingApps.map((file) =>
-    warning(
-      SUBJECT,
-      `a host cannot start on this machine: the application ${file} is missing`,
-      "copy the application here, or correct pools[].app. Then start the host if it does not run",
-    ),
-  );
 
 const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
   missingHooks.map((hook) =>

@@ -178,8 +178,6 @@ export interface DoctorFacts {
   readonly keys: readonly KeyFacts[];
   /** Only on the machine of a host. */
   readonly missingHooks?: readonly MissingHook[];
-  /** Files of applications that this machine lacks, if it has a host. */
-  readonly missingApps?: readonly string[];
   /** In what the configuration of each node differs from the one here; asked only if one does. */
   readonly differences: ReadonlyMap<string, readonly Difference[]>;
 }

@@ -1,4 +1,4 @@
-/** Finds applications, and programs and keys of hooks, that this machine lacks. A host tells that only its log. */
+/** Finds hooks whose program or key this machine lacks. A host would notice that only at a takeover, and tell only its log. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Config, SecretSource } from "../../../shared/config/settings/config.ts";
@@ -8,20 +8,6 @@ import { PROGRAM_FOLDERS } from "../takeover/address-program.ts";
 import type { MissingHook } from "./findings/facts.ts";
 
 const EXECUTABLE = 0o111;
-
-const MODULE = /^\/.*\.[cm]?[jt]s$/;
-
-/** Returns their files. Only a host knows how to find a package. */
-export const missingApps = ({ pools }: Pick<Config, "pools">): readonly string[] =>
-  [...new Set(pools.flatMap(({ run, app }) => (run === null && MODULE.test(app) ? [app] : [])))].filter(isAbsent);
-
-function isAbsent(file: string): boolean {
-  try {
-    return statSync(file, { throwIfNoEntry: false }) === undefined;
-  } catch {
-    return false; // The user of the hosts may see more.
-  }
-}
 
 /** @param path the variable PATH of this user. A host may have it, or that of systemd. */
 export async function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""): Promise<readonly MissingHook[]> {
