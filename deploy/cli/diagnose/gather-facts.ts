@@ -28,6 +28,7 @@ import type { Difference } from "../cluster/copies/config-differences.ts";
 import type { DoctorFacts, HostFacts, KeyFacts, ProxyFacts, SecretFacts, TlsFacts } from "./findings/facts.ts";
 import { readOutgoingPorts } from "./outgoing-ports.ts";
 import { readMachine } from "./own-processes.ts";
+import { missingModules } from "../init/chosen-app.ts";
 import { missingHooks } from "./missing-hooks.ts";
 import { readDisks } from "./read-disks.ts";
 import { gatherVaultFacts } from "./inspect-vault.ts";
@@ -89,6 +90,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     disks,
     machine,
     keys: keyFacts(config),
+    missingApps: config.hosts.some(({ id }) => own.has(id)) ? missingModules(config) : [],
     missingHooks: config.hosts.some(({ id }) => own.has(id)) ? await missingHooks(config, context.env["PATH"]) : [],
     differences,
   };

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configurationFindings } from "../../../deploy/cli/diagnose/findings/configuration-findings.ts";
 import { missingHooks } from "../../../deploy/cli/diagnose/missing-hooks.ts";
+import { missingModules } from "../../../deploy/cli/init/chosen-app.ts";
 import { parseConfigText } from "../../../shared/config/load-config.ts";
 import { DEFAULT_PORTS, localClusterText } from "../../../deploy/cli/init/local-cluster.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
@@ -36,4 +37,16 @@ test("the doctor names a hook until its file has a key that only the owner may r
   expect(await namedOf(hooks)).toEqual([]);
   chmodSync(file, 0o644);
   expect(await namedOf(hooks)).toEqual(["hooks[0]"]);
+});
+
+test("the doctor names an application until somebody has copied it to this machine", () => {
+  const pools = "pools: [{ id: main, app: ./app.ts }, { id: docs, app: spaces, routes: [{ path: /docs }] }]";
+  const config = parseConfigText(`${localClusterText(DEFAULT_PORTS)}${pools}`, join(folder, "hotspare.yaml"), {});
+  const named = (): readonly string[] =>
+    configurationFindings(facts({ missingApps: missingModules(config) })).flatMap(
+      ({ text }) => /has no (\S+)\. /.exec(text)?.[1] ?? [],
+    );
+  expect(named()).toEqual([join(folder, "app.ts")]);
+  writeFileSync(join(folder, "app.ts"), "");
+  expect(named()).toEqual([]);
 });

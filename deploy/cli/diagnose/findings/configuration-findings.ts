@@ -34,9 +34,13 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     ...proxies(config),
     ...parking(config),
     ...told(facts),
+    ...apps(facts),
     ...hooks(facts),
   ];
 }
+
+const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
+  missingApps.map((text) => warning(SUBJECT, text, "copy the application here, and start the host if it does not run"));
 
 const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
   missingHooks.map((hook) =>

@@ -178,6 +178,8 @@ export interface DoctorFacts {
   readonly keys: readonly KeyFacts[];
   /** Only on the machine of a host. */
   readonly missingHooks?: readonly MissingHook[];
+  /** A sentence for each application that this machine lacks, if it has a host. */
+  readonly missingApps?: readonly string[];
   /** In what the configuration of each node differs from the one here; asked only if one does. */
   readonly differences: ReadonlyMap<string, readonly Difference[]>;
 }
