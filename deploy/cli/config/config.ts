@@ -18,6 +18,7 @@ import {
   type ConfigOption,
   type JsonOption,
 } from "../terminal/command.ts";
+import { patternRoutes } from "../pool/new-pool.ts";
 import { missingModules } from "../init/chosen-app.ts";
 import { registerConfigDiff } from "./config-diff.ts";
 import { registerConfigSet } from "./config-set.ts";
@@ -47,7 +48,7 @@ function registerCheck(group: Command, context: CommandContext): void {
 async function check(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
   context.print(json ? JSON.stringify({ ok: true, ...summary(config) }) : describe(config));
   if (config.vault.id !== null) warnOfSecret(config, context);
-  for (const missing of missingModules(config)) context.warn(missing);
+  for (const doubt of [...missingModules(config), ...patternRoutes(config.pools)]) context.warn(doubt);
   const replaced = await replacedPools(config, context);
   if (replaced !== null) context.warn(replaced);
 }

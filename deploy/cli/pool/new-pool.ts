@@ -1,13 +1,20 @@
 /** Builds a new pool from the command line. Pure. */
 import { InvalidArgumentError } from "commander";
 import type { Config, PoolConfig, Route } from "../../../shared/config/settings/config.ts";
-import { floatingIp, interfaceName, routeHost, routePath } from "../../../shared/config/settings/checks.ts";
+import {
+  application,
+  floatingIp,
+  interfaceName,
+  routeHost,
+  routePath,
+} from "../../../shared/config/settings/checks.ts";
 import { additionProblem } from "../../../shared/live-config/effective-config.ts";
 import { registeredPool, type RegisteredPool } from "../../../shared/config/registered-pool.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { PoolRegistration } from "../../../shared/config/pool-registration.ts";
 import { readNames, type Field } from "../cluster/operation.ts";
+import { isAppPath } from "../init/chosen-app.ts";
 
 type PoolAddress = NonNullable<PoolRegistration["addresses"]>[number];
 
@@ -37,8 +44,9 @@ export const ADDED_FIELDS: readonly Field[] = [
   },
   {
     name: "app",
-    label: "Application: spaces, a package, or the path of a module; default: spaces",
+    label: "Application: spaces, a package, or the path of a module from hotspare.yaml; default: spaces",
     example: "./orders.ts",
+    read: readApp,
   },
   ADDRESS,
   {
@@ -52,6 +60,13 @@ export const ADDED_FIELDS: readonly Field[] = [
 
 export const addressEffects = (addresses: readonly PoolAddress[] = []): readonly string[] =>
   addresses.map(({ ip, on }) => `A proxy takes the address ${ip} on ${on}.`);
+
+/** Takes `orders.ts` for a path, as `hotspare up` does. */
+function readApp(text: string): string {
+  const app = [text, ...(isAppPath(text) ? [`./${text}`] : [])].find((one) => application.parse(one) !== undefined);
+  if (app !== undefined) return app;
+  throw new InvalidArgumentError(`Expected ${application.accepted}`);
+}
 
 function readRoutes(text: string, before: readonly Route[] = []): readonly Route[] {
   const route = parseRoute(text);
@@ -105,6 +120,20 @@ export function unansweredRoutes({ app, routes }: PoolRegistration): string | nu
   const paths = lost.map(({ path }) => path).join(", ");
   return `the application spaces answers nothing below ${paths}, because all its paths begin with /spaces. Routes that work: a host name such as docs.example.org, /spaces, or one space such as /spaces/docs`;
 }
+
+/** Returns a warning for each path that is written as in Express or Fastify. It is valid, and no request has it. */
+export const patternRoutes = (
+  pools: readonly { readonly id: string; readonly routes: readonly Route[] }[],
+): readonly string[] =>
+  pools.flatMap(({ id, routes }) =>
+    routes.flatMap(({ path }) => {
+      const [, prefix] = /^(.*?)(?:\/?\*|\/:)/.exec(path) ?? [];
+      if (prefix === undefined) return [];
+      return [
+        `pool ${id}: the route ${path} is no pattern, and matches only these very characters. ${prefix || "/"} includes every path below it`,
+      ];
+    }),
+  );
 
 /** All paths of `spaces`, and `/` for all of them. */
 const SPACES_PATH = /^\/(?:$|spaces(?:\/|$)|openapi\.json$)/;

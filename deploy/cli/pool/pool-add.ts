@@ -11,6 +11,7 @@ import {
   addedPool,
   addressEffects,
   ADDED_FIELDS,
+  patternRoutes,
   requireAddable,
   requireSaid,
   requireSame,
@@ -102,7 +103,9 @@ function newPool({ client: { config }, pool, snapshot, options }: PoolOrder<AddO
 
 /** Returns what is accepted, and yet does not work in most cases. */
 const doubtsOf = (wanted: PoolRegistration, file: string): readonly string[] =>
-  [missingModule(wanted.app, file), unansweredRoutes(wanted)].filter((doubt) => doubt !== null);
+  [missingModule(wanted.app, file), unansweredRoutes(wanted), ...patternRoutes([wanted])].filter(
+    (doubt) => doubt !== null,
+  );
 
 /** Does not wait for a pool that no host can serve. */
 const unservedAnywhere = (now: ClusterSnapshot, pool: PoolId): string | null =>

@@ -24,6 +24,7 @@ import {
   withServer,
   type ServerOptions,
 } from "../init/chosen-app.ts";
+import { patternRoutes } from "../pool/new-pool.ts";
 import { correctedServer, writeCorrection } from "../init/corrected-server.ts";
 import { initCluster, type Initialised, type InitOptions } from "../init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluster.ts";
@@ -127,7 +128,14 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
           ...made,
           ...notesOnOther(file),
         ]
-      : [...notesOn(planned, options), ...rewritten, ...missingModules(config), ...notesOnOther(file), ...omitted],
+      : [
+          ...notesOn(planned, options),
+          ...rewritten,
+          ...missingModules(config),
+          ...patternRoutes(config.pools),
+          ...notesOnOther(file),
+          ...omitted,
+        ],
   };
 }
 

@@ -373,6 +373,16 @@ describe("pool forget", () => {
     expect(poolDecisions(nodes.decisions).forgotten).toEqual([]);
   });
 
+  test("add takes a file's bare name for its path, and warns of a route that looks like a pattern", async () => {
+    const added = await pool("add", "todos", "--app", "todos.ts", "--route", "/todos/*", "--no-wait");
+    expect(added).toMatchObject({ code: 0, err: expect.stringContaining("/todos includes every path below it") });
+    expect(poolDecisions(nodes.decisions).added.at(-1)).toMatchObject({ app: "./todos.ts" });
+    expect(await pool("add", "other", "--app", "a b")).toMatchObject({
+      code: 64,
+      err: expect.stringContaining("--app"),
+    });
+  });
+
   test("refuses the only pool", async () => {
     await pool("export", "orders", "--yes");
     await pool("forget", "orders", "--yes");
