@@ -104,6 +104,16 @@ groups:
         annotations:
           summary: "Proxy {{ $labels.instance }} does not answer"
           runbook: docs/monitoring.md#proxy-down
+      - alert: HotspareProxyUnreached
+        expr: >-
+          max by (cluster, proxy) (label_replace(hotspare_proxy_peer_up, "proxy", "$1", "peer", "(.+)")) == 0
+          and on (cluster, proxy) hotspare_proxy_info
+          unless on (cluster, proxy) label_replace(hotspare_offline == 1, "proxy", "$1", "node", "(.+)")
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "Proxy {{ $labels.proxy }} runs, but no other proxy hears it"
+          runbook: docs/monitoring.md#proxy-unreached
       - alert: HotsparePoolAlarm
         expr: hotspare_alarm == 1
         for: 1m

@@ -105,6 +105,10 @@ function addGauges(registers: Registry[], status: () => ProxyStatus): void {
   gauge(registers, "hotspare_proxy_host_up", "1 while the host is up, as this proxy sees it", ["host"], (set) => {
     for (const { id, health } of status().hosts) set({ host: id }, health === "up" ? 1 : 0);
   });
+  gauge(registers, "hotspare_proxy_peer_up", "1 while the peer is up, as this proxy sees it", ["peer"], (set) => {
+    const { proxies, self } = status();
+    for (const { id: peer, health } of proxies) if (peer !== self) set({ peer }, Number(health === "up"));
+  });
   gauge(registers, "hotspare_proxy_agrees", "1 while the peer sees primaries as this proxy does", ["peer"], (set) => {
     const { proxies, self } = status();
     for (const { id: peer, agrees } of proxies) if (peer !== self && agrees !== null) set({ peer }, agrees ? 1 : 0);

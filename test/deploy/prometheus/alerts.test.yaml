@@ -167,6 +167,20 @@ tests:
           - exp_labels: { cluster: "shop", host: "host-b", severity: "warning" }
             exp_annotations:
               { summary: "Host host-b runs, but no proxy can use it", runbook: "docs/monitoring.md#host-unreached" }
+  - name: a firewall lies between the proxies
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_proxy_info{instance="q", cluster="shop", proxy="proxy-2"}', values: "1x10" }
+      - { series: 'hotspare_proxy_peer_up{instance="p", cluster="shop", peer="proxy-2"}', values: "0x10" }
+      - { series: 'hotspare_proxy_peer_up{instance="p", cluster="shop", peer="proxy-3"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: HotspareProxyUnreached
+        exp_alerts:
+          - exp_labels: { cluster: "shop", proxy: "proxy-2", severity: "warning" }
+            exp_annotations:
+              summary: "Proxy proxy-2 runs, but no other proxy hears it"
+              runbook: "docs/monitoring.md#proxy-unreached"
   - name: a configuration file has a mistake
     interval: 1m
     input_series:
