@@ -93,6 +93,10 @@ export function companionData(data: string, names: readonly string[], kept: stri
 export const foreignData = (data: string, aside: string): string =>
   `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them. ${OTHER_SERVER}`;
 
+/** A folder that had the data of the pool earlier, and is back. */
+export const olderData = (data: string, aside: string): string =>
+  `${data} had an older state than this host had left, as after its disk was not mounted for a while. The pool continues with its own data, and the older files are in ${aside} now`;
+
 /** @param used where a program runs that started in advance, beside another host or program. */
 export const unusedData = (data: string, used: string): string =>
   `with start: early it runs in ${used}, because hosts share this machine. So ${data} is old, and the pool ignores changes there. For a migration by hand, first run the cluster once without start: early`;

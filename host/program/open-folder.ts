@@ -9,7 +9,7 @@ import type { PoolAccess } from "../commit/pool-access.ts";
 import type { Db, Row } from "../store/sqlite/db.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
 import { ProgramFolder } from "./data/program-folder.ts";
-import { asideData, foreignData, movedData, rescuedData, restoredData, takenData } from "./data-news.ts";
+import { asideData, foreignData, movedData, olderData, rescuedData, restoredData, takenData } from "./data-news.ts";
 import { editOf } from "./data/folder-edit.ts";
 import { filesBelow } from "./data/folder-files.ts";
 import { isOfVault } from "./program-end.ts";
@@ -84,12 +84,14 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   }
   const newer = version > 0 ? left.changedSince(epoch, !isShared()) : [];
   const changed = await published.different(data, newer);
+  let isOlder = false;
   if (version > 0 && left.isChanged(epoch)) {
     const rows = await access.read({ type: "local" }, filesOf);
     const known = rows.map((row) => String(row["path"]));
     const edit = editOf(data, { known, newer, changed });
     if (edit?.isEmptied) health.noticed(published.isOwn(data) ? restoredData(data, known) : movedData(data, known));
-    else if (edit !== null && !left.isElsewhere) {
+    else if (edit !== null && !left.isTouched) isOlder = true;
+    else if (edit !== null) {
       const news = takenData(`${data}${edit.numbers}`, access);
       const folder = await takeEdited(options, rows);
       // Not before: while somebody has a database locked, or the vault is away, the host tries again.
@@ -106,8 +108,9 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   left.enter();
   if (version > 0) {
     const isForeign = !published.isOwn(data) && !isShared();
-    const aside = published.moveTo(data, changed);
+    const aside = published.moveTo(data, isOlder ? [...filesBelow(data, "")] : changed);
     if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
+    else if (aside !== null && isOlder) health.noticed(olderData(data, aside));
     else if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }, options.host));
   } else if (!existsSync(data))
     throw new Error(

@@ -99,10 +99,20 @@ export class LeftFolder {
     return Number(left) + 1 === epoch && state !== this.#state();
   }
 
-  /** Whether the host has left another folder than the one that its configuration names now. This one may then be much older. */
-  get isElsewhere(): boolean {
+  /**
+   * Whether a person has worked in the very folder that this host has left. Otherwise a folder that differs is an older one: the
+   * configuration names another one, its disk was not mounted at the last start, or somebody has rolled the disk back.
+   */
+  get isTouched(): boolean {
     const places = this.#read()?.places ?? [];
-    return places.length > 0 && !this.#places().some((place) => places.includes(place));
+    if (!this.#places().some((place) => places.includes(place))) return false;
+    const leftMs = statSync(this.#note).mtimeMs;
+    const names = [...filesBelow(this.#data, "")];
+    // A folder tells of what was deleted in it.
+    const folders = new Set(names.flatMap(foldersAbove));
+    return ["./", ...folders, ...names].some(
+      (name) => (lstatSync(`${this.#data}/${name}`, { throwIfNoEntry: false })?.ctimeMs ?? 0) >= leftMs,
+    );
   }
 
   /** Returns the files that somebody has changed since this host used them. `isAlone`: no other host may have done that. */
@@ -149,3 +159,6 @@ export class LeftFolder {
     return hash.digest("hex");
   }
 }
+
+const foldersAbove = (name: string): readonly string[] =>
+  [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index));

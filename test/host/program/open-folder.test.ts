@@ -9,6 +9,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  symlinkSync,
   utimesSync,
   writeFileSync,
 } from "node:fs";
@@ -294,7 +295,28 @@ test("a pool keeps its data if the configuration names another folder, and then 
   configure("data");
   await serve(3);
   expect(readFileSync(inData("uploads", "sofa"), "utf8")).toBe("acknowledged");
-  expect(notices).toEqual([expect.stringContaining("dta is a new folder for this pool")]);
+  expect(notices).toEqual([
+    expect.stringContaining("dta is a new folder for this pool"),
+    expect.stringContaining("data had an older state"),
+  ]);
+});
+
+test("a pool keeps its data if the disk of its folder was not mounted at one start", async () => {
+  leave(1);
+  // Like a mount, a link changes what a path leads to, and touches no file.
+  const disk = join(root, "disk");
+  renameSync(data, disk);
+  mkdirSync(data);
+  await serve(2);
+  writeFileSync(inData("uploads", "sofa"), "acknowledged");
+  publish();
+  leave(2);
+  utimesSync(join(root, "left"), new Date(), new Date(Date.now() + 1000));
+  rmSync(data, { recursive: true });
+  symlinkSync(disk, data);
+  await serve(3);
+  expect(readFileSync(inData("uploads", "sofa"), "utf8")).toBe("acknowledged");
+  expect(notices.at(-1)).toContain(`the older files are in ${join(root, "program", "before")}`);
 });
 
 test.each([2, 3])(
