@@ -43,6 +43,8 @@ export class CopyWatch {
     problem: null,
   };
   #fault: CopyFault | null = null;
+  /** Whether any look has found something else since `lookSometimes` last said so. */
+  #hasNews = false;
   #shortage: string | null = null;
   #obstacle: string | null = null;
   /** A write has failed while room was short. The disk then counts as full until its reserve is free again. */
@@ -73,9 +75,10 @@ export class CopyWatch {
 
   /** Looks, unless it has just done so. Returns whether something else is wrong than before. */
   lookSometimes(): boolean {
-    if (this.#clock.monotonicMs() - this.#lookedMs < LOOK_MS) return false;
-    const before = this.#fault?.error.message;
-    return this.#look(TRIAL_MS)?.error.message !== before;
+    if (this.#clock.monotonicMs() - this.#lookedMs >= LOOK_MS) this.#look(TRIAL_MS);
+    const hasNews = this.#hasNews;
+    this.#hasNews = false;
+    return hasNews;
   }
 
   look(): CopyFault | null {
@@ -96,7 +99,9 @@ export class CopyWatch {
     if (nowMs - this.#trial.atMs >= restMs) this.#trial = { atMs: nowMs, problem: trialProblemOf(dirname(path)) };
     const shortage = shortageIn(dirname(path));
     this.#isTight &&= shortage !== null;
-    this.#fault = this.#faultOf(path);
+    const fault = this.#faultOf(path);
+    this.#hasNews ||= fault?.error.message !== this.#fault?.error.message;
+    this.#fault = fault;
     this.#shortage = shortage ?? shortageIn(this.beside());
     this.#obstacle = obstacleIn(this.beside());
     return this.#fault;

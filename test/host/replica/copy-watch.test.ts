@@ -1,12 +1,14 @@
 /** Somebody deletes or replaces the data folder of a running host. */
-import { cpSync, renameSync, rmSync } from "node:fs";
+import { cpSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { CopyWatch } from "../../../host/replica/copy-watch.ts";
 import { sleep } from "../../../shared/clock.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { add, Cluster } from "./cluster.ts";
+import { HandClock } from "./hand-clock.ts";
 
 let cluster: Cluster;
 beforeEach(() => (cluster = new Cluster()));
@@ -80,4 +82,15 @@ test("a standby ends itself only after its handover has an answer", async () => 
   heard();
   await until(() => cluster.died.length > 0);
   expect(cluster.died[0]).toMatchObject(deleted);
+});
+
+test("the watch tells of the end of a fault, also if another look has seen it first", () => {
+  const [file, away] = [join(cluster.folder, "state.db"), join(cluster.folder, "away")];
+  writeFileSync(file, "");
+  const watch = new CopyWatch(() => file, new HandClock());
+  renameSync(file, away);
+  expect(watch.lookSometimes()).toBe(true);
+  renameSync(away, file);
+  expect(watch.look()).toBeNull();
+  expect([watch.lookSometimes(), watch.lookSometimes()]).toEqual([true, false]);
 });
