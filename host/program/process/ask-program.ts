@@ -5,8 +5,11 @@
 import { request, type RequestOptions } from "node:http";
 import type { Clock } from "../../../shared/clock.ts";
 
-/** `none`: it takes no connection, or says that it is not ready. `foreign`: it closes the connection, or speaks no HTTP. */
-export type ProgramAnswer = "ready" | "none" | "foreign" | "silent";
+/**
+ * `none`: it takes no connection, or says that it is not ready. `foreign`: it closes the connection, or speaks no HTTP. `busy`: the
+ * workers behind its web server have taken the request, and say nothing.
+ */
+export type ProgramAnswer = "ready" | "none" | "foreign" | "silent" | "busy";
 
 export interface AskOptions {
   readonly port: number;
@@ -34,7 +37,9 @@ export async function askProgram(options: AskOptions): Promise<ProgramAnswer> {
   try {
     const { answer, server } = await Promise.race([ask(ICON), late.promise]);
     cancel();
-    return answer === "ready" && IN_FRONT.test(server) ? (await ask({ method: "HEAD", path: "/" })).answer : answer;
+    if (answer !== "ready" || !IN_FRONT.test(server)) return answer;
+    const page = await ask({ method: "HEAD", path: "/" });
+    return page.answer === "silent" ? "busy" : page.answer;
   } finally {
     over.abort();
   }

@@ -109,7 +109,8 @@ async function findSilence(
     const nowMs = clock.monotonicMs();
     if (first !== oldest) [oldest, sinceMs] = [first, nowMs];
     if (first === undefined || nowMs - sinceMs < SILENT_MS || signal.aborted) continue;
-    if ((await askProgram({ port: program.port, limitMs: ANSWER_MS, clock })) !== "silent") continue;
+    const answer = await askProgram({ port: program.port, limitMs: ANSWER_MS, clock });
+    if (answer !== "silent" && answer !== "busy") continue;
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 1000);
     const problem = `${HANGS}: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover --pool ${pool}\` lets it start on another host, which answers them`;
     health.found(problem, 2 * (LOOK_MS + ANSWER_MS));

@@ -94,7 +94,7 @@ export class ProgramProcess {
     for (;;) {
       const asking = askProgram({ port, limitMs: ANSWER_MS, clock: this.#options.clock, onAsked });
       const answer = await Promise.race([asking, ended]);
-      if (answer === "ready") return;
+      if (answer === "ready" || answer === "busy") return;
       this.#isForeign = answer === "foreign";
       await sleep(this.#options.clock, LOOK_MS);
     }
