@@ -6,7 +6,7 @@ import { Agent, IncomingMessage, METHODS, type OutgoingHttpHeaders, type ServerR
 import { connect, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import type { FastifyReply, FastifyRequest } from "fastify";
+import type { FastifyBaseLogger, FastifyReply, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { ATTEMPT_HEADER, REQUEST_HEADER, isReservedHeader, readCount } from "../../shared/wire/headers.ts";
@@ -63,7 +63,7 @@ export function programApp(options: ProgramAppOptions): ProgramApp {
     name: "run",
     schema: [programTables, programStarts, replacedBlocks, jobTables, fileTables, programParts, programTimes],
     register: (app, { pool }) => {
-      const own = new ProgramAnswers(options, pool);
+      const own = new ProgramAnswers(options, pool, app.log);
       answers = own;
       app.removeAllContentTypeParsers();
       app.addContentTypeParser("*", (_request, body, done) => done(null, body));
@@ -92,9 +92,12 @@ class ProgramAnswers {
   /** A request whose connection broke may come again while the first attempt still runs. */
   readonly #writing = new Map<string, Promise<StoredAnswer>>();
 
+  readonly #log: FastifyBaseLogger;
   #unnamed = 0;
+  #hasToldOfStream = false;
 
-  constructor(options: ProgramAppOptions, pool: Pool) {
+  constructor(options: ProgramAppOptions, pool: Pool, log: FastifyBaseLogger) {
+    this.#log = log;
     this.#options = options;
     this.#pool = pool;
   }
@@ -255,6 +258,11 @@ class ProgramAnswers {
 
   async #ask(request: ProgramRequest, port: number, keepMs: number): Promise<StoredAnswer> {
     const response = await forward(request, { port, agent: this.#fresh });
+    if (isEventStream(response) && !this.#hasToldOfStream) {
+      this.#hasToldOfStream = true;
+      const reason = `${lineOf(request.raw)} may write, so its client gets the events only at their end. Serve them by GET or a WebSocket`;
+      this.#log.warn({ reason }, "the host holds a stream back");
+    }
     const whole = await buffer(response);
     // Of an answer to this host nobody reads more.
     const body = request.own === undefined ? whole : whole.subarray(0, OWN_BYTES);

@@ -123,3 +123,30 @@ test("the answer to a GET waits for a record of the files that it has written", 
   server.close();
   expect(steps).toEqual(["written", "scanned", "published", "204"]);
 });
+
+test("the log names a stream that answers a POST, once", async () => {
+  const server = createServer((socket) =>
+    socket.once("data", () => socket.end("HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n\r\ndata: 1\n\n")),
+  );
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const nothing = async (): Promise<void> => undefined;
+  const program = {
+    port: (server.address() as AddressInfo).port,
+    ready: nothing,
+    scan: nothing,
+    noted: nothing,
+    gate: { admit: async () => ({}), answer: async () => false },
+    misplaced: { begins: () => null },
+    requests: new Set(),
+  };
+  const lines: string[] = [];
+  const app = fastify({ logger: { level: "warn", stream: { write: (line: string) => void lines.push(line) } } });
+  const runner = (): never => ({ running: Promise.resolve(program) }) as never;
+  const { register } = programApp({ runner, keepMs: { clientMs: 1, proxyMs: 1 }, clock });
+  await register(app, { pool: { id: parsePoolId("main") } as never, settings: () => ({}) as never, clock });
+  for (const url of ["/chat", "/chat"]) expect((await app.inject({ method: "POST", url })).body).toBe("data: 1\n\n");
+  server.close();
+  expect(lines).toEqual([
+    expect.stringContaining("POST /chat may write, so its client gets the events only at their end"),
+  ]);
+});
