@@ -30,6 +30,13 @@ groups:
         annotations:
           summary: "The program of pool {{ $labels.pool }} does not answer"
           runbook: docs/monitoring.md#program-fails
+      - alert: HotspareProgramFailsOnStandby
+        expr: hotspare_program_failed == 1 and hotspare_is_standby == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The program of pool {{ $labels.pool }} does not start on {{ $labels.instance }}"
+          runbook: docs/monitoring.md#program-fails-on-a-standby
       - alert: HotspareAddressHolders
         expr: sum by (cluster, address) (hotspare_address_held) != 1
         for: 1m

@@ -24,6 +24,11 @@ const POOL_GAUGES: readonly (readonly [string, string, (pool: PoolReport) => num
   ["hotspare_lag_seconds", "Time since this host last had every record of the journal", ({ lagMs }) => lagMs / 1000],
   ["hotspare_taking_over", "1 while a takeover is under way", ({ takingOver }) => Number(takingOver)],
   ["hotspare_unfit", "1 if this host cannot be candidate", ({ unfit }) => Number(unfit !== null)],
+  [
+    "hotspare_program_failed",
+    "1 if the program of the pool has failed again and again on this host",
+    ({ program }) => program && Number(program.failed !== undefined),
+  ],
   ["hotspare_alarm", "1 if something stops the pool on this host", ({ alarm }) => Number(alarm !== null)],
   [
     "hotspare_writes_refused",

@@ -181,6 +181,19 @@ tests:
             exp_annotations:
               summary: "Proxy proxy-2 runs, but no other proxy hears it"
               runbook: "docs/monitoring.md#proxy-unreached"
+  - name: a new version of a server ends on a standby
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_program_failed{instance="b", cluster="shop", pool="main"}', values: "1x10" }
+      - { series: 'hotspare_is_standby{instance="b", cluster="shop", pool="main"}', values: "1x10" }
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: HotspareProgramFailsOnStandby
+        exp_alerts:
+          - exp_labels: { cluster: "shop", instance: "b", pool: "main", severity: "warning" }
+            exp_annotations:
+              summary: "The program of pool main does not start on b"
+              runbook: "docs/monitoring.md#program-fails-on-a-standby"
   - name: a configuration file has a mistake
     interval: 1m
     input_series:
