@@ -96,7 +96,7 @@ export class LoadedProgram {
     const run = `${name}-${clock.monotonicMs()}`;
     const gate = join(folder, "gate");
     mkdirSync(folder, { recursive: true });
-    for (const file of [gate, `${gate}.loading`]) rmSync(file, { force: true });
+    for (const file of [gate, `${gate}.loading`, `${gate}.waits`]) rmSync(file, { force: true });
     const options = [globalThis.process.env["NODE_OPTIONS"], `--require ${JSON.stringify(PRELOAD)}`];
     const marks = { HOTSPARE_GATE: gate, NODE_OPTIONS: options.filter(Boolean).join(" ") };
     const { onLine } = this.#health;
@@ -119,6 +119,7 @@ export class LoadedProgram {
     while (!signal.aborted) {
       const how = await Promise.race([ended, sleep(clock, LOOK_MS, signal).catch(() => null)]);
       if (typeof how === "string") return how;
+      if (this.#health.problem !== null && existsSync(`${gate}.waits`)) this.#health.loaded();
       if (existsSync(`${gate}.loading`) || !usesFolder(process.pid, data)) continue;
       return "start: loaded is only for Node.js. Choose start: early or takeover";
     }

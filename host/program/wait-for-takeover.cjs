@@ -28,6 +28,11 @@ function install() {
   let isOpen = false;
   const cell = new Int32Array(new SharedArrayBuffer(4));
   const wait = () => {
+    try {
+      writeFileSync(`${gate}.waits`, "");
+    } catch {
+      // The disk is full. The host then only keeps its last complaint.
+    }
     while (!isOpen) {
       isOpen = existsSync(gate);
       if (!isOpen) Atomics.wait(cell, 0, 0, LOOK_MS);

@@ -41,6 +41,11 @@ export class ProgramFailures {
     this.#hasWorkedSince = true;
   }
 
+  /** It has come as far as a standby lets it. */
+  loaded(): void {
+    this.#hasWorkedSince = true;
+  }
+
   /** @param reason what was wrong with the program; `null`: nothing */
   ended(reason: string | null): void {
     if (this.hasRunLong) [this.#times, this.#lifeMs] = [0, 0];

@@ -164,6 +164,12 @@ export class ProgramHealth {
     return this.#options.clock.monotonicMs() - this.#startedMs;
   }
 
+  /** A program that failed while it was loaded in advance now waits for the takeover. */
+  loaded(): void {
+    if (this.#failure !== null) this.#options.failures.loaded();
+    this.#failure = null;
+  }
+
   /** Returns how long to wait before the next start. `reason`: what was wrong; `null`: nothing. */
   ended(reason: string | null): number {
     this.#hadAnswered = this.#state === "answers";

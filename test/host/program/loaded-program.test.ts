@@ -46,6 +46,18 @@ test("a host whose disk takes no file of a loaded server goes on, and starts the
   expect(await program.take()).toBeNull();
 });
 
+test("a host says nothing more of a server that failed to load, as soon as it loads", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "hotspare-loaded-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const [data, missing] = [join(folder, "data"), join(folder, "missing")];
+  mkdirSync(data);
+  const program = load({ data, own: join(folder, "own"), note: join(missing, "note") });
+  await until(() => program.report.failed !== undefined);
+  mkdirSync(missing);
+  await until(() => program.problem === null);
+  expect([program.report.state, program.report.failed]).toEqual(["starts", undefined]);
+});
+
 test("a loaded server keeps its port, also a new one after it has ended, and answers there after the takeover", async () => {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-loaded-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
