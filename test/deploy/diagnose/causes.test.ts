@@ -62,7 +62,12 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     {
       hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: ENOENT" }, unwritten),
       status: statusWith("waiting"),
-      vault: { ...away, directory: "s3://vaults/shop", reason: "the store does not know this access key" },
+      vault: {
+        ...away,
+        code: "HS_VAULT_UNSUITABLE",
+        directory: "s3://vaults/shop",
+        reason: "the store does not know this access key",
+      },
     },
     /access key$/,
     /valid credentials/,
