@@ -90,7 +90,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     const known = rows.map((row) => String(row["path"]));
     const edit = editOf(data, { known, newer, changed });
     if (edit?.isEmptied) health.noticed(published.isOwn(data) ? restoredData(data, known) : movedData(data, known));
-    else if (edit !== null && !left.isTouched) isOlder = true;
+    else if (edit !== null && isEarlier(options, newer)) isOlder = true;
     else if (edit !== null) {
       const news = takenData(`${data}${edit.numbers}`, access);
       const folder = await takeEdited(options, rows);
@@ -120,6 +120,10 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   published.holds(data);
   return new ProgramFolder(data, version > 0);
 }
+
+/** A folder of the pool that is back counts as old until somebody changes a file in it: a mere query touches the folder. */
+const isEarlier = ({ data, left, published }: OpenFolderOptions, newer: readonly string[]): boolean =>
+  !left.isTouched || (newer.length === 0 && left.isExchanged && published.hasHad(data));
 
 /** A copy of the whole project has new files with the content that this host has left. Nobody has changed anything there. */
 async function isCopiedProject({ access, data, published, left }: OpenFolderOptions): Promise<boolean> {

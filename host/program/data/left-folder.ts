@@ -13,7 +13,7 @@ import { machineStart } from "../../../shared/vault/folder-life.ts";
 import { filesBelow, stateOf } from "./folder-files.ts";
 
 /** A note that was cut off says nothing. */
-const NOTE = /^(\d+) ([\w-]*) (?:([0-9a-f]{64}) ([0-9a-f]{16} [0-9a-f]{16})|used)$/;
+const NOTE = /^(\d+) ([\w-]*) (?:([0-9a-f]{64}) ([0-9a-f]{16} [0-9a-f]{16}) (\d+-\d+)|used)$/;
 const USED = "used";
 /** The host renews the note so often while the program runs. */
 const USE_MS = 1000;
@@ -32,6 +32,7 @@ interface Note {
   readonly boot: string;
   readonly state: string;
   readonly places: readonly string[];
+  readonly identity: string;
 }
 
 interface UseOptions {
@@ -65,7 +66,7 @@ export class LeftFolder {
    * program ran. If that was another one, this one lacks acknowledged writes, and the pool must never take it as it is.
    */
   leave(epoch: number, used = this.#data): void {
-    const state = used === this.#data ? `${this.#state()} ${this.#places().join(" ")}` : USED;
+    const state = used === this.#data ? `${this.#state()} ${this.#places().join(" ")} ${this.#identity()}` : USED;
     writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${state}`);
   }
 
@@ -115,6 +116,11 @@ export class LeftFolder {
     );
   }
 
+  /** Whether the path leads to another folder than the one that this host has left. */
+  get isExchanged(): boolean {
+    return this.#read()?.identity !== this.#identity();
+  }
+
   /** Returns the files that somebody has changed since this host used them. `isAlone`: no other host may have done that. */
   changedSince(epoch: number, isAlone: boolean): readonly string[] {
     const { left, boot, state } = this.#read() ?? {};
@@ -145,11 +151,16 @@ export class LeftFolder {
     return [this.#data, relative(this.#note, this.#data)].map((path) => sha256(path).slice(0, 16));
   }
 
+  #identity(): string {
+    const { dev, ino } = existsSync(this.#data) ? statSync(this.#data, { bigint: true }) : { dev: 0, ino: 0 };
+    return `${dev}-${ino}`;
+  }
+
   #read(): Note | null {
     const found = existsSync(this.#note) ? NOTE.exec(readFileSync(this.#note, "utf8")) : null;
     if (found === null) return null;
-    const [, left, boot = "", state = USED, places] = found;
-    return { left: Number(left), boot, state, places: places?.split(" ") ?? [] };
+    const [, left, boot = "", state = USED, places, identity = ""] = found;
+    return { left: Number(left), boot, state, places: places?.split(" ") ?? [], identity };
   }
 
   #state(): string {

@@ -235,6 +235,11 @@ export class PublishedFolder {
     return isNamedIn(this.#own, folder);
   }
 
+  /** As `isOwn`, for this very folder, and not for another one at its path. */
+  hasHad(folder: string): boolean {
+    return linesOf(this.#own).includes(namesIn(this.#own, folder)[1] ?? "");
+  }
+
   /** What that folder has is no longer a mere copy. */
   keep(folder: string): void {
     if (this.#isCopy(folder)) rmSync(this.#copied);

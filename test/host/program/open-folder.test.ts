@@ -2,6 +2,7 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import {
+  chmodSync,
   cpSync,
   existsSync,
   mkdirSync,
@@ -9,6 +10,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
@@ -32,6 +34,7 @@ import {
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
+import { until } from "../../until.ts";
 import { FakePoolAccess, fenceOf } from "../app/http/fake-pool-access.ts";
 import { NO_LARGE_FILES } from "./no-large-files.ts";
 
@@ -199,6 +202,20 @@ test("a host takes a change in a copy of the project, and knows that folder from
   expect(notices).toEqual([expect.stringContaining("as somebody has left it")]);
 });
 
+test("a host takes a folder that somebody has prepared earlier, and moved into its place", async () => {
+  folder.close();
+  const prepared = join(root, "prepared");
+  cpSync(data, prepared, { recursive: true });
+  writeFileSync(join(prepared, "uploads", "lamp"), "LAMP");
+  left.leave(1);
+  const leftMs = statSync(join(root, "left")).mtimeMs;
+  rmSync(data, { recursive: true });
+  await until(() => (chmodSync(prepared, 0o755), statSync(prepared).ctimeMs > leftMs));
+  renameSync(prepared, data);
+  await serve(2);
+  expect(readFileSync(inData("uploads", "lamp"), "utf8")).toBe("LAMP");
+});
+
 test("a host that takes what somebody has changed says how many files differ", async () => {
   leave(1);
   rmSync(inData("uploads", "lamp"));
@@ -301,23 +318,29 @@ test("a pool keeps its data if the configuration names another folder, and then 
   ]);
 });
 
-test("a pool keeps its data if the disk of its folder was not mounted at one start", async () => {
-  leave(1);
-  // Like a mount, a link changes what a path leads to, and touches no file.
-  const disk = join(root, "disk");
-  renameSync(data, disk);
-  mkdirSync(data);
-  await serve(2);
-  writeFileSync(inData("uploads", "sofa"), "acknowledged");
-  publish();
-  leave(2);
-  utimesSync(join(root, "left"), new Date(), new Date(Date.now() + 1000));
-  rmSync(data, { recursive: true });
-  symlinkSync(disk, data);
-  await serve(3);
-  expect(readFileSync(inData("uploads", "sofa"), "utf8")).toBe("acknowledged");
-  expect(notices.at(-1)).toContain(`the older files are in ${join(root, "program", "before")}`);
-});
+test.each([false, true])(
+  "a pool keeps its data if the disk of its folder was not mounted at one start; a query: %s",
+  async (isAsked) => {
+    leave(1);
+    // Like a mount, a link changes what a path leads to, and touches no file.
+    const disk = join(root, "disk");
+    renameSync(data, disk);
+    mkdirSync(data);
+    await serve(2);
+    writeFileSync(inData("uploads", "sofa"), "acknowledged");
+    publish();
+    leave(2);
+    const leftMs = statSync(disk).ctimeMs + 1;
+    utimesSync(join(root, "left"), new Date(), new Date(isAsked ? leftMs : Date.now() + 1000));
+    rmSync(data, { recursive: true });
+    symlinkSync(disk, data);
+    if (isAsked)
+      await until(() => sqlite(inData("shop.db"), "select a from t") !== null && statSync(disk).ctimeMs > leftMs);
+    await serve(3);
+    expect(readFileSync(inData("uploads", "sofa"), "utf8")).toBe("acknowledged");
+    expect(notices.at(-1)).toContain(`the older files are in ${join(root, "program", "before")}`);
+  },
+);
 
 test.each([2, 3])(
   "a pool keeps its data in epoch %i if the configuration names the folder of another server",
