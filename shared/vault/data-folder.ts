@@ -28,8 +28,11 @@ const MOST_ENTRIES = 1000;
 export function checkDataFolder(directory: string, vaultPlace: string, servers: readonly string[] = []): void {
   const vaults = isFolder(vaultPlace) ? [withoutKey(vaultPlace)] : [];
   for (const vault of vaults) checkApart(directory, vault);
-  for (const server of servers) {
+  for (const [at, server] of servers.entries()) {
     checkServerFolder(server);
+    const real = nearestExistingFolder(server);
+    const outer = servers.find((other, index) => index !== at && isInside(real, nearestExistingFolder(other)));
+    if (outer !== undefined) refuse(server, `a link makes it a part of ${outer}, which another pool has`);
     const overlap = serverOverlap(server, { data: directory, vaults }, nearestExistingFolder);
     if (overlap !== null) refuse(server, `it ${overlap}. The server needs ${SERVER_DATA}`);
   }

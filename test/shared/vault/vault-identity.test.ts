@@ -179,6 +179,18 @@ test("the data folder of a host may neither be in the vault nor contain it", () 
   checkDataFolder(`${directory.path}-data`, directory.path);
 });
 
+test("the data folders of two servers may not be one by a link", () => {
+  const [shop, blog, host] = ["shop", "blog", "host"].map((name) => path.join(directory.path, name)) as [
+    string,
+    string,
+    string,
+  ];
+  fs.mkdirSync(shop);
+  checkDataFolder(host, "s3://vault", [shop, blog]);
+  fs.symlinkSync(shop, blog);
+  expect(() => checkDataFolder(host, "s3://vault", [shop, blog])).toThrow(/a link makes it a part of/);
+});
+
 test("the data folder of a server may neither contain that of a host, nor lie in its pools or the vault, also by a link", () => {
   const base = path.join(directory.path, "shop");
   const [data, vault] = [path.join(base, "cluster", "host-a"), path.join(base, "cluster", "vault")];
