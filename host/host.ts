@@ -214,8 +214,9 @@ class HostStart {
     const { id: host, data } = this.#own;
     const onWait = (reason: string): void => this.#waits(starting, reason);
     if (place === undefined) return;
-    this.#home = await requireOwnVault({ vault, directory: this.#vaultPlace, config, self: this.#own });
-    await requireSoleHost({ vault, host, bootId: this.#bootId, place, data, clock, onWait });
+    const directory = this.#vaultPlace;
+    this.#home = await requireOwnVault({ vault, directory, config, self: this.#own });
+    await requireSoleHost({ vault, directory, host, bootId: this.#bootId, place, data, clock, onWait });
   }
 
   #waits(starting: Promise<Control>, reason: string): void {

@@ -12,12 +12,15 @@ import { readHostStatusFile, STATUS_FILE_INTERVAL_MS } from "../../shared/format
 import { writeRefusedHost } from "../../shared/formats/refused-host-file.ts";
 import type { BootId, NodeId } from "../../shared/ids.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
+import { isOnMembers } from "../../shared/vault/members-place.ts";
 import { folderLife } from "../../shared/vault/folder-life.ts";
 import { ONLY_STARTS } from "../../shared/wire/vault-outage.ts";
 import { linesIn } from "../../shared/local-files.ts";
 
 export interface SoleHostOptions {
   readonly vault: Pick<Vault, "get" | "hint">;
+  /** The place of the vault. */
+  readonly directory: string;
   readonly host: NodeId;
   readonly bootId: BootId;
   /** Where this host runs, for people. */
@@ -51,10 +54,14 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
         : "its machine was started anew, or its data may be a copy";
     onWait(`${cause}, so it looks for ${Math.round(waitMs / 1000)} s whether another ${host} runs. ${ONLY_STARTS}`);
   }
-  for (let waitedMs = 0; waitedMs < waitMs; waitedMs += STATUS_FILE_INTERVAL_MS) {
+  const seen = new Set([first && versionOf(first)]);
+  for (let leftMs = waitMs; leftMs > 0; leftMs -= STATUS_FILE_INTERVAL_MS) {
     await sleep(clock, STATUS_FILE_INTERVAL_MS);
     const now = await readHostStatusFile(vault, host);
-    if (now === null || (now.bootId === first?.bootId && now.tick === first.tick)) continue;
+    if (now === null || seen.has(versionOf(now))) continue;
+    leftMs = waitMs + STATUS_FILE_INTERVAL_MS;
+    // The last write of a dead host may be on one member only. Each read then returns that version, or an earlier one.
+    if (isOnMembers(options.directory) && seen.add(versionOf(now)).size <= 2) continue;
     // The host that lives reports this one. Without the trace the refusal is the same.
     await writeRefusedHost(vault, host, { bootId, place }).catch(() => undefined);
     throw new HotspareError("HS_HOST_TWICE", { host, found: now.place ?? "another machine", place });
@@ -65,3 +72,4 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
 }
 
 const lifeText = (bootId: string, life: string): string => `${bootId} ${life}`;
+const versionOf = ({ bootId, tick }: { readonly bootId: string; readonly tick: number }): string => `${bootId} ${tick}`;

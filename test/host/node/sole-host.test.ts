@@ -2,6 +2,7 @@ import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { requireSoleHost } from "../../../host/node/sole-host.ts";
+import type { HotspareError } from "../../../shared/errors.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import { randomId, type BootId, parseNodeId } from "../../../shared/ids.ts";
 import { systemRandom } from "../../../shared/random.ts";
@@ -32,7 +33,7 @@ afterEach(() => directory.remove());
 async function begin(data: string): Promise<BootId> {
   const [vault, bootId] = [directory.open(), randomId<BootId>(systemRandom)];
   const onWait = (reason: string): void => void reasons.push(reason);
-  await requireSoleHost({ vault, host, bootId, place: "here", data, clock, onWait });
+  await requireSoleHost({ vault, directory: directory.path, host, bootId, place: "here", data, clock, onWait });
   return bootId;
 }
 
@@ -82,4 +83,29 @@ test("a host waits on copied data for as long as the original may rest its file 
   cpSync(data, copy, { recursive: true });
   await live(copy, 90_000);
   expect(waits).toBe(91);
+});
+
+test.each([
+  ["starts although two members have different last files of its dead process", (read: number) => read % 2, "started"],
+  ["does not start beside one that lives", (read: number) => read, "HS_HOST_TWICE"],
+])("a host with a vault on members %s", async (_, tickAt, expected) => {
+  const [earlier, bootId] = [randomId<BootId>(systemRandom), randomId<BootId>(systemRandom)];
+  const real = directory.open();
+  let reads = 0;
+  const get: typeof real.get = async (name, range) => {
+    reads += 1;
+    await writeHostStatusFile(real, {
+      host,
+      bootId: earlier,
+      version: "test",
+      tick: tickAt(reads),
+      wallMs: 0,
+      pools: [],
+    });
+    return await real.get(name, range);
+  };
+  const vault = { get, hint: real.hint.bind(real) };
+  const options = { vault, directory: "members://test", host, bootId, place: "here", data: directory.path, clock };
+  const starting = requireSoleHost({ ...options, onWait: () => undefined }).then(() => "started");
+  expect(await starting.catch((error: HotspareError) => error.code)).toBe(expected);
 });
