@@ -6,6 +6,7 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { sleep, type Clock } from "../../../shared/clock.ts";
+import { sha256 } from "../../../shared/hash.ts";
 import { askProgram, QUESTION } from "./ask-program.ts";
 
 export interface ProgramOptions {
@@ -31,8 +32,14 @@ const LOOK_MS = 10;
 const ANSWER_MS = 10_000;
 const MAX_LINE_LETTERS = 2000;
 
-/** Kills the processes whose environment has the line `$1`. */
-const KILL_MARKED = `kill -9 $(grep -lsxzF "$1" /proc/[0-9]*/environ | cut -d/ -f3) 2>/dev/null`;
+/**
+ * php-fpm and other daemons leave their parent and their session, and overwrite their environment. But they keep their limits. Linux
+ * ignores that for the resident set, so a huge one marks all processes of a program.
+ */
+const WITH_LIMIT = `ulimit -S -m "$1" 2>/dev/null; exec sh -c "$2"`;
+const limitKibOf = (run: string): number => 2 ** 40 + Number.parseInt(sha256(run).slice(0, 10), 16);
+/** Lists the processes whose environment has the line `$1`, or whose limit is `$3` bytes. */
+const MARKED = `{ grep -lsxzF "$1" /proc/[0-9]*/environ; grep -ls "^Max resident set  *$3 " /proc/[0-9]*/limits; } | cut -d/ -f3`;
 /**
  * Gets the program's process, and waits for the end of its input, which ends with the host. Then it kills the group of the
  * program, its tree of children, and what carries its mark: some children leave the group, and some their parent. Without
@@ -41,7 +48,8 @@ const KILL_MARKED = `kill -9 $(grep -lsxzF "$1" /proc/[0-9]*/environ | cut -d/ -
  * lists of threads and files in /proc do not show that: they can be empty while a thread still holds its locks.
  */
 const END_WITH_HOST = `tree() { echo "$1"; for child in $(cat /proc/$1/task/*/children 2>/dev/null); do tree "$child"; done; }
-  if read pid; then read end; all=$(tree "$pid"); kill -9 "-$pid" $all 2>/dev/null; else sleep 1; fi; ${KILL_MARKED}
+  if read pid; then read end; all=$(tree "$pid"); kill -9 "-$pid" $all 2>/dev/null; else sleep 1; fi
+  marked=$(${MARKED}); all="$all $marked"; if [ -n "$marked" ]; then kill -9 $marked; kill -9 $(${MARKED}); fi 2>/dev/null
   runs() { grep -qsE '^(State:.[^ZX]|Threads:.([2-9]|1[0-9]))' /proc/$1/status; }
   looks=200; for one in $all; do while [ $looks -gt 0 ] && runs "$one"; do looks=$((looks - 1)); sleep 0.01; done; done
   if [ -n "$2" ]; then echo ended > "$2"; fi`;
@@ -69,10 +77,15 @@ export class ProgramProcess {
     const env: NodeJS.ProcessEnv = { ...process.env, PORT: String(port), DATA: data, ...more, ...marks };
     for (const name of unsetEnv) Reflect.deleteProperty(env, name);
     // First, because the host may die at any time.
-    const watcher = ["-c", END_WITH_HOST, "sh", `HOTSPARE_RUN=${run}`, options.endNote ?? ""];
+    const limitKib = limitKibOf(run);
+    const watcher = ["-c", END_WITH_HOST, "sh", `HOTSPARE_RUN=${run}`, options.endNote ?? "", String(limitKib * 1024)];
     this.#watcher = spawn("sh", watcher, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
     this.#watcherEnded = once(this.#watcher, "exit").catch(() => undefined);
-    const child = spawn("sh", ["-c", command], { env, detached: true, stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn("sh", ["-c", WITH_LIMIT, "sh", String(limitKib), command], {
+      env,
+      detached: true,
+      stdio: ["ignore", "pipe", "pipe"],
+    });
     this.pid = child.pid ?? 0;
     this.#watcher.stdin?.on("error", () => undefined).write(`${child.pid}\n`);
     for (const stream of [child.stdout, child.stderr]) this.#readLines(stream);
@@ -122,7 +135,7 @@ export class ProgramProcess {
   }
 }
 
-/** As `KILL_MARKED`, but spares programs that wait for a takeover (`start: loaded`), and have not touched their data. */
+/** Kills the processes whose environment has the line `$1`, but spares programs that wait for a takeover (`start: loaded`), and have not touched their data. */
 const KILL_WORKING = `for environ in $(grep -lsxzF "$1" /proc/[0-9]*/environ); do
   gate=$(tr '\\0' '\\n' < "$environ" 2>/dev/null | sed -n 's/^HOTSPARE_GATE=//p')
   if [ -e "$gate" ] || [ ! -e "$gate.loading" ]; then kill -9 "$(echo "$environ" | cut -d/ -f3)" 2>/dev/null; fi

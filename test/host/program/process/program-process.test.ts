@@ -1,10 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, test } from "vitest";
-import { hasProgramOn } from "../../../../host/program/process/program-process.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { hasProgramOn, ProgramProcess } from "../../../../host/program/process/program-process.ts";
+import { linesIn } from "../../../../shared/local-files.ts";
+import { systemClock } from "../../../../shared/system-clock.ts";
 import { root } from "../../../source-code.ts";
 import { until } from "../../../until.ts";
 
@@ -17,7 +19,7 @@ test.runIf(process.platform === "linux")(
     const { spawn } = processes;
     processes.spawn = (...call) => {
       const started = spawn(...call);
-      if (call[1][1].includes("sleep 600")) process.kill(process.pid, "SIGKILL");
+      if (call[1].at(-1).includes("sleep 600")) process.kill(process.pid, "SIGKILL");
       return started;
     };
     require("node:module").syncBuiltinESMExports();
@@ -33,5 +35,22 @@ test.runIf(process.platform === "linux")(
     } finally {
       rmSync(data, { recursive: true });
     }
+  },
+);
+
+test.runIf(process.platform === "linux")(
+  "a daemon without parent, session and environment ends with its program",
+  async () => {
+    const data = mkdtempSync(join(tmpdir(), "hs-program-"));
+    onTestFinished(() => rmSync(data, { recursive: true }));
+    const command = `cd "$DATA"; (setsid env -i /bin/sh -c 'echo $$ > new; /bin/mv new pid; exec /bin/sleep 60' &) >/dev/null 2>&1; sleep 60`;
+    const run = { command, data, run: data, env: {}, unsetEnv: [], clock: systemClock, onLine: () => undefined };
+    const program = await ProgramProcess.start(run);
+    await until(() => existsSync(join(data, "pid")));
+    const daemon = readFileSync(join(data, "pid"), "utf8").trim();
+    const lives = (): boolean => linesIn(`/proc/${daemon}/status`).some((line) => /^State:\s[^ZX]/.test(line));
+    expect(lives()).toBe(true);
+    await program.stop();
+    expect(lives()).toBe(false);
   },
 );
