@@ -17,8 +17,8 @@ import { jobTables } from "../app/jobs/tables/job-tables.ts";
 import type { Pool } from "../app/pool.ts";
 import { identify, lineOf, scopedKey } from "../app/request-identity.ts";
 import {
+  answerHeaders,
   bodyOf,
-  endToEnd,
   forward,
   isEventStream,
   receivedBody,
@@ -158,7 +158,7 @@ class ProgramAnswers {
     const { response } = begun;
     let { body } = begun;
     const status = response.statusCode ?? 502;
-    const headers = endToEnd(response.headers);
+    const headers = answerHeaders(response.headers, port);
     for (;;) {
       // Otherwise it may have read a mixture of two databases, or written to a file of which no mark knows.
       await scanTouched().catch(() => {
@@ -267,7 +267,13 @@ class ProgramAnswers {
     // Of an answer to this host nobody reads more.
     const body = request.own === undefined ? whole : whole.subarray(0, OWN_BYTES);
     const isStored = body.length <= MAX_STORED_BYTES;
-    return { status: response.statusCode ?? 502, headers: endToEnd(response.headers), body, keepMs, isStored };
+    return {
+      status: response.statusCode ?? 502,
+      headers: answerHeaders(response.headers, port),
+      body,
+      keepMs,
+      isStored,
+    };
   }
 
   /**

@@ -165,3 +165,9 @@ export const isEventStream = ({ headers }: IncomingMessage): boolean =>
 
 export const endToEnd = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP.has(name) && !isReservedHeader(name)));
+
+/** nginx redirects to the port on which it listens, which no client can reach. The path alone leads to the public address. */
+export function answerHeaders(headers: IncomingHttpHeaders, port: number): OutgoingHttpHeaders {
+  const [, named, path] = /^https?:\/\/[^/?#]+:(\d+)(\/(?![/\\]).*)$/i.exec(headers.location ?? "") ?? [];
+  return { ...endToEnd(headers), ...(Number(named) === port && { location: path }) };
+}

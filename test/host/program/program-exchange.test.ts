@@ -4,7 +4,7 @@ import { Agent, createServer, request, type IncomingMessage, type Server } from 
 import { createServer as createRawServer, type AddressInfo, type Server as RawServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { forward, receivedBody } from "../../../host/program/program-exchange.ts";
+import { answerHeaders, forward, receivedBody } from "../../../host/program/program-exchange.ts";
 
 const REFUSAL = "HTTP/1.1 401 Unauthorized\r\ncontent-length: 6\r\n\r\nlog in";
 
@@ -43,3 +43,13 @@ test.each([
     }
   },
 );
+
+test.each([
+  ["http://shop.example.org:43199/sub/?a=1", "/sub/?a=1"],
+  ["http://127.0.0.1:43199/", "/"],
+  ["https://pay.example.org:8443/sub/", "https://pay.example.org:8443/sub/"],
+  ["http://shop.example.org:43199//other.example.org/", "http://shop.example.org:43199//other.example.org/"],
+  ["/sub/", "/sub/"],
+])("a redirect of a server on port 43199 to %s leads to %s", (location, expected) => {
+  expect(answerHeaders({ location }, 43_199)).toEqual({ location: expected });
+});
