@@ -2,6 +2,7 @@
  * Summarises a line of a node's log for a person who watches a whole cluster: one short sentence, or nothing. Pure. It
  * knows the events of hosts and proxies by their names, and shows all other warnings and errors unchanged.
  */
+import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
@@ -67,7 +68,7 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
     return ERROR_LINE.test(line) ? trouble(`${node}: ${text(line.slice("hotspare: ".length))}`) : null;
   const { event, verdict, reason, msg, level } = fields;
   const change = summarizeEvent({ ...fields, type: event, verdict: { type: verdict, reason } });
-  if (change !== undefined) return change;
+  if (change !== undefined) return change && { ...change, text: `${change.text}${earlier(fields)}` };
   const known = SENTENCES.get(String(msg));
   if (known) return known({ ...fields, node });
   if (typeof level !== "number" || level < WARN) return null;
@@ -75,6 +76,14 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
   const place = placeInApplication(fields["err"]);
   const why = because(fields) === `: ${text(msg)}` ? "" : because(fields);
   return trouble(`${node}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
+}
+
+const NEWS_MS = 5000;
+
+/** A proxy that starts logs the last large commits again. */
+function earlier({ event, time, atMs }: Fields): string {
+  const isOld = event === "large-commit" && Number(time) - Number(atMs) > NEWS_MS;
+  return isOld ? `; that was at ${formatTime(Number(atMs))}` : "";
 }
 
 /** Returns what the application or the server has printed; `null`: the line is one of Hotspare or of Node.js. */

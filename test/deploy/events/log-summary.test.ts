@@ -295,3 +295,17 @@ test("a slow first start, for which two proxies give an order, is not shown as t
   const refused = line({ event: "order-ended", host: "host-a", outcome: "refused", reason });
   expect(summarizeLine(refused, "proxy-2")).toBeNull();
 });
+
+test("the summary of a log dates a large commit that a new proxy logs again", () => {
+  const commit = {
+    event: "large-commit",
+    pool: "main",
+    lsn: 44,
+    request: null,
+    what: "deleted 3,090 rows",
+    atMs: 1e12,
+  };
+  const textAt = (time: number) => summarizeLine(JSON.stringify({ level: 30, time, ...commit }), "proxy-1")?.text;
+  expect(textAt(1e12 + 100)).toMatch(/\(LSN 44\)$/);
+  expect(textAt(1e12 + 60_000)).toMatch(/\(LSN 44\); that was at 2001-09-0/);
+});
