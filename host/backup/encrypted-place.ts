@@ -17,6 +17,8 @@ import type { Content, PutResult, Range, Space } from "../../shared/vault/vault.
 import { placeFileName } from "./backup-names.ts";
 
 const PIECE_BYTES = 16 * 1024 * 1024;
+/** How each file of `age` begins. */
+const AGE = "age-encryption.org/";
 const IMAGE = /\/checkpoints\/[^/]+\.zst$/;
 
 /** Returns the keys of a file as `age-keygen` writes it. @throws {HotspareError} HS_BACKUP_UNUSABLE */
@@ -117,9 +119,18 @@ export class EncryptedPlace implements OpenedVault {
     } catch (error) {
       const reason = `it cannot be decrypted with the keys of this machine: ${reasonOf(error)}`;
       const message = `This is not the key of that backup: ${name} was encrypted with another one. Name the file that the cluster had, with all its lines`;
-      const told = reason.includes("no identity matched") && { message };
+      const clear = `${name} is not encrypted. If that backup was made without a key, leave out --key, and the key of its entry in backup`;
+      const told =
+        (reason.includes("no identity matched") && { message }) ||
+        (!(await this.#isSealed(name)) && { message: clear });
       throw new HotspareError("HS_BACKUP_DAMAGED", { name, reason }, { cause: error, ...told });
     }
+  }
+
+  /** Also if the place does not answer, or the file is too short to tell. */
+  async #isSealed(name: VaultName): Promise<boolean> {
+    const head = await this.#inner.get(name, { offset: 0, maxBytes: AGE.length }).catch(() => null);
+    return head === null || AGE.startsWith(head.toString("latin1"));
   }
 
   #dropImage(): void {

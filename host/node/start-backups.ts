@@ -1,9 +1,9 @@
 /** Starts the backups of a host. A cluster without backups pays nothing for them. */
 import { join } from "node:path";
 import type { Config, HostConfig } from "../../shared/config/settings/config.ts";
-import { readHostStatusFile } from "../../shared/formats/host-status-file.ts";
 import { sha256 } from "../../shared/hash.ts";
 import type { NodeId } from "../../shared/ids.ts";
+import { hostsFolder } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import { BackupKeeper } from "../backup/backup-keeper.ts";
 import type { Control } from "../control/control.ts";
@@ -21,7 +21,7 @@ interface StartOptions {
 
 export interface BackupParts {
   readonly own: HostConfig;
-  readonly vault: Pick<Vault, "get" | "hint">;
+  readonly vault: Pick<Vault, "list">;
   readonly vaultPlace: string;
   readonly config: () => Config;
   readonly others: () => readonly NodeId[];
@@ -43,7 +43,8 @@ export function startBackups(
     config,
     ...looking,
     reports: () => scheduler.reports(clock.monotonicMs()),
-    tryVault: () => readHostStatusFile(vault, own.id),
+    // One member alone can answer a read, but no listing.
+    tryVault: () => vault.list(hostsFolder),
     open: ({ to, key }) => {
       const temporary = join(own.data, "backup", sha256(to).slice(0, 8));
       return platform.openBackups({ directory: vaultPlace, to, key, cluster, config: file, temporary });
