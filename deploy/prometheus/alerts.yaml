@@ -153,8 +153,8 @@ groups:
           summary: "{{ $labels.instance }} cannot write to the vault"
           runbook: docs/monitoring.md#vault-fails
       - alert: HotspareVaultMemberAway
-        # A member that one proxy does not reach may still vote.
-        expr: max by (cluster, member) (hotspare_vault_member_votes) == 0
+        # A member that one proxy does not reach may still vote, and the proxy beside it reaches it through any firewall.
+        expr: avg by (cluster, member) (hotspare_vault_member_votes) < 0.5
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -993,6 +993,20 @@ tests:
                 summary: "The vault's member host-a does not vote: the loss of another one would stop all writes",
                 runbook: "docs/monitoring.md#vault-member-away",
               }
+  - name: only the proxy beside a member reaches it
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_vault_member_votes{instance="p1", cluster="shop", member="host-a"}', values: "1x10" }
+      - { series: 'hotspare_vault_member_votes{instance="p2", cluster="shop", member="host-a"}', values: "0x10" }
+      - { series: 'hotspare_vault_member_votes{instance="p3", cluster="shop", member="host-a"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: HotspareVaultMemberAway
+        exp_alerts:
+          - exp_labels: { cluster: "shop", member: "host-a", severity: "warning" }
+            exp_annotations:
+              summary: "The vault's member host-a does not vote: the loss of another one would stop all writes"
+              runbook: "docs/monitoring.md#vault-member-away"
   - name: one member of the vault with a full disk
     interval: 1m
     input_series:
