@@ -35,7 +35,7 @@ export function refuseClaimedData({ file, pools }: Pick<Config, "file" | "pools"
   for (const data of pools.flatMap((pool) => pool.data ?? [])) {
     const pid = otherClusterOn({ data, file });
     if (pid === null) continue;
-    const message = `The server's data in ${data} is in use by a host of another cluster (process ${pid}). Leave it alone, and ${advice}`;
+    const message = `The server's data in ${data} is in use by a host of another cluster (process ${pid}), or overlaps its folder. Leave it alone, and ${advice}`;
     throw new HotspareError("HS_DATA_LOCKED", { directory: data }, { message });
   }
 }

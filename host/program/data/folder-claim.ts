@@ -8,8 +8,8 @@
 import { createHash } from "node:crypto";
 import { existsSync, statSync } from "node:fs";
 import { createServer } from "node:net";
-import { dirname, relative } from "node:path";
-import { linesIn } from "../../../shared/local-files.ts";
+import { dirname, join, relative } from "node:path";
+import { entriesIn, linesIn } from "../../../shared/local-files.ts";
 import { nearestExistingFolder } from "../../../shared/vault/mount.ts";
 
 export interface FolderUse {
@@ -27,14 +27,29 @@ export function claimFolder({ data, file }: FolderUse): () => void {
   return () => void server.close();
 }
 
-/** Returns the process of a host that uses the folder with another configuration; `null`: there is none. */
+/** Returns the process of a host that uses the folder, or one around or in it, with another configuration; `null`: there is none. */
 export function otherClusterOn({ data, file }: FolderUse): number | null {
-  const names = namesOf(data);
+  const path = nearestExistingFolder(data);
+  const names = [...foldersAround(path), ...foldersIn(path)].flatMap(namesOf);
   for (const line of linesIn("/proc/net/unix")) {
     const [, folder = "", cluster, pid] = /@hotspare\/(\w+)\/(\w+)\/(\d+)/.exec(line) ?? [];
     if (names.includes(folder) && cluster !== hashOf(file)) return Number(pid);
   }
   return null;
+}
+
+const foldersAround = (path: string): readonly string[] =>
+  dirname(path) === path ? [] : [dirname(path), ...foldersAround(dirname(path))];
+
+const MOST_FOLDERS = 200;
+
+/** With the folder itself, the nearest first. */
+function foldersIn(path: string): readonly string[] {
+  const folders = [path];
+  for (const folder of folders)
+    for (const entry of entriesIn(folder))
+      if (entry.isDirectory() && folders.push(join(folder, entry.name)) >= MOST_FOLDERS) return folders;
+  return folders;
 }
 
 /**

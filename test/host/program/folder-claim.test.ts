@@ -19,6 +19,8 @@ test.runIf(process.platform === "linux")(
     expect(otherClusterOn({ data: join(base, "link"), file: copy })).toBe(process.pid);
     expect(otherClusterOn({ data, file: own })).toBeNull();
     expect(otherClusterOn({ data: join(base, "srv", "other"), file: copy })).toBeNull();
+    for (const other of [join(data, "blog"), join(base, "srv")])
+      expect(otherClusterOn({ data: other, file: copy })).toBe(process.pid);
     end();
     await until(() => otherClusterOn({ data, file: copy }) === null);
   },
