@@ -118,6 +118,8 @@ export class PoolCheckpoints implements ReplicaHooks {
     const taken = checkpointer.request(reason, "now");
     this.#look();
     const result = await taken;
+    if (result.type === "failed" && this.#checkpointer !== checkpointer)
+      throw new HotspareError("HS_NOT_PRIMARY", { pool });
     if (result.type !== "published") throw result.error;
     const { manifest, durationMs } = result;
     const { head, stateHash, fileBytes } = manifest;

@@ -279,7 +279,7 @@ export function poolEntryAt(
   return report && poolEntryIn(report, pool);
 }
 
-type ServingHost = Extract<HostReply, { reason: null }>;
+export type ServingHost = Extract<HostReply, { reason: null }>;
 
 /** Returns the host that serves the pool; if several report that, the one with the newest fence. `null`: none. */
 export function findServing({ hosts }: ClusterSnapshot, pool: PoolId): ServingHost | null {
@@ -317,15 +317,16 @@ export const enteringIn = ({ hosts }: ClusterSnapshot, pool: PoolId): string | n
 
 /** Without a primary nobody can hand the pool over, and during a maintenance no standby takes it over by itself. */
 function wayOut(snapshot: ClusterSnapshot, pool: PoolId): string {
-  const { hosts } = snapshot;
   const entering = enteringIn(snapshot, pool);
   if (entering !== null) return `. ${entering}, and serves after that: wait for it`;
-  const isAble = hosts.some(({ report }) => {
+  return hasAbleStandby(snapshot, pool) ? `. Run hotspare failover --pool ${pool} to let a standby take over` : "";
+}
+
+export const hasAbleStandby = ({ hosts }: ClusterSnapshot, pool: PoolId): boolean =>
+  hosts.some(({ report }) => {
     const entry = report && poolEntryIn(report, pool);
     return report?.probe.ok === true && entry?.role === "standby" && entry.alarm === null && entry.unfit === null;
   });
-  return isAble ? `. Run hotspare failover --pool ${pool} to let a standby take over` : "";
-}
 
 /** Returns each host's role in a pool that none of them serves. */
 export function rolesText({ hosts }: ClusterSnapshot, pool: PoolId): string {

@@ -7,8 +7,9 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
 import { releaseOf } from "../../../shared/wire/release-name.ts";
+import { askPrimary } from "../cluster/ask-primary.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
-import { servingHost, type ClusterClient, type ClusterSnapshot } from "../cluster/cluster-client.ts";
+import type { ClusterClient, ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
 import type { CommandContext, ConfigOption, JsonOption, PoolOption } from "../terminal/command.ts";
 import { wantedPools } from "./wanted-pools.ts";
@@ -40,14 +41,16 @@ async function run(client: ClusterClient, options: FinishOptions, { print }: Com
   const wanted = await wantedPools(client);
   const finished: Finished[] = [];
   for (const pool of options.pool === undefined ? wanted : [choosePool(client.config, options.pool)]) {
-    const { host, report } = servingHost(await client.snapshot(), pool);
-    // An old primary knows no newer version than its own, and would call the upgrade finished.
-    const reason = unreadableReason(report, RECORD_FORMATS.max);
-    if (reason !== null) throw new HotspareError("HS_UPGRADE_WAITS", { reason });
-    const body = { pool, dryRun: options.dryRun ?? false };
-    const answer = await client.send("finish-upgrade", { id: host.id, address: host.control }, body, TIMEOUT_MS);
-    finished.push({ pool, host: host.id, ...answer });
-    if (!options.json) print(textOf({ pool, host: host.id, ...answer }));
+    const one = await askPrimary(client, { pool, snapshot: await client.snapshot() }, async ({ host, report }) => {
+      // An old primary knows no newer version than its own, and would call the upgrade finished.
+      const reason = unreadableReason(report, RECORD_FORMATS.max);
+      if (reason !== null) throw new HotspareError("HS_UPGRADE_WAITS", { reason });
+      const body = { pool, dryRun: options.dryRun ?? false };
+      const answer = await client.send("finish-upgrade", { id: host.id, address: host.control }, body, TIMEOUT_MS);
+      return { pool, host: host.id, ...answer };
+    });
+    finished.push(one);
+    if (!options.json) print(textOf(one));
   }
   if (options.json) print(JSON.stringify({ pools: finished }));
   else for (const line of otherPrograms(await client.snapshot())) print(line);

@@ -1,0 +1,57 @@
+/** Asks the primary of a pool, and the next one if the pool moves meanwhile. Only for requests that may be repeated. */
+import { sleep } from "../../../shared/clock.ts";
+import { isHotspareError } from "../../../shared/errors.ts";
+import { maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import {
+  enteringIn,
+  findServing,
+  hasAbleStandby,
+  poolEntryAt,
+  poolEntryIn,
+  servingHost,
+  type ClusterClient,
+  type ClusterSnapshot,
+  type ServingHost,
+} from "./cluster-client.ts";
+
+const MOST_ATTEMPTS = 5;
+const LOOK_MS = 100;
+
+/** @throws {HotspareError} errors of `ask`, HS_POOL_UNSERVED, HS_UNREACHABLE. */
+export async function askPrimary<T>(
+  client: ClusterClient,
+  { pool, snapshot }: { readonly pool: PoolId; readonly snapshot: ClusterSnapshot },
+  ask: (primary: ServingHost) => Promise<T>,
+): Promise<T> {
+  const epochOf = ({ report }: ServingHost): number | undefined => poolEntryIn(report, pool)?.fence?.epoch;
+  let primary = await awaitPrimary(client, pool, snapshot);
+  for (let asked = 1; ; asked += 1)
+    try {
+      return await ask(primary);
+    } catch (error) {
+      if (!isHotspareError(error) || !error.retry || asked === MOST_ATTEMPTS) throw error;
+      // The control thread of a host learns a moment later than its pool that the term has ended.
+      await sleep(client.clock, asked * LOOK_MS);
+      const next = await awaitPrimary(client, pool, await client.snapshot());
+      if (epochOf(next) === epochOf(primary) && error.code !== "HS_NOT_PRIMARY") throw error;
+      primary = next;
+    }
+}
+
+async function awaitPrimary(client: ClusterClient, pool: PoolId, first: ClusterSnapshot): Promise<ServingHost> {
+  const { clock, config } = client;
+  const untilMs = clock.monotonicMs() + config.takeover.timeoutMs;
+  let snapshot = first;
+  while (clock.monotonicMs() < untilMs && isAboutToBeServed(snapshot, pool, clock.wallMs())) {
+    await sleep(clock, LOOK_MS);
+    snapshot = await client.snapshot();
+  }
+  return servingHost(snapshot, pool);
+}
+
+function isAboutToBeServed(snapshot: ClusterSnapshot, pool: PoolId, wallMs: number): boolean {
+  if (findServing(snapshot, pool) !== null || enteringIn(snapshot, pool) !== null) return false;
+  if (snapshot.hosts.some(({ host }) => poolEntryAt(snapshot, host.id, pool)?.takingOver === true)) return true;
+  return maintenanceAt(snapshot.decisions, wallMs) === null && hasAbleStandby(snapshot, pool);
+}
