@@ -31,7 +31,7 @@ import { MisplacedData } from "./process/misplaced-data.ts";
 import { usesDeleted, writesTo } from "./process/program-problem.ts";
 import { endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
 import { ProgramProcess } from "./process/program-process.ts";
-import { awaited, endsSoon, type RunningProgram } from "./running-program.ts";
+import { awaited, endsOf, type RunningProgram } from "./running-program.ts";
 import { publishProgram } from "./publish-program.ts";
 import { publishReplaced } from "./publish-replaced.ts";
 import { reportFolder } from "./report-folder.ts";
@@ -285,7 +285,7 @@ export class ProgramRunner implements PrimaryTask {
     // At once: a request that is sent again must find the next program.
     const scanner = folderScanner(folder, { clock, health, signal: over.signal, onError: broken.reject });
     const { scan } = scanner;
-    const ends = (): Promise<boolean> => endsSoon(program, broken.resolve, clock);
+    const ends = endsOf(program, { end: broken.resolve, health, clock });
     const finished = new FinishedFiles({ folder, pid: program.pid, scan, ends, log, clock, signal: over.signal });
     // The program may have written since it started, so the gate begins with what the pool has.
     let first = folder.isPublished ? mark : null;

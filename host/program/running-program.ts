@@ -2,6 +2,8 @@ import { connect } from "node:net";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { AnswerGate } from "./answer-gate.ts";
 import type { MisplacedData } from "./process/misplaced-data.ts";
+import type { ProgramHealth } from "./process/program-health.ts";
+import type { ProgramProcess } from "./process/program-process.ts";
 import type { FolderScanner } from "./scan/folder-scanner.ts";
 import type { StoredAnswer } from "./tables/stored-answers.ts";
 
@@ -9,8 +11,8 @@ import type { StoredAnswer } from "./tables/stored-answers.ts";
 export interface RunningProgram extends FolderScanner {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
-  /** Whether the program ends. A broken connection may be the first sign of that. */
-  readonly ends: () => Promise<boolean>;
+  /** Whether the program ends. A broken connection may be the first sign of that, or the `status` of a web server in front. */
+  readonly ends: (status?: number) => Promise<boolean>;
   /** Notes the answer to a request that may write: whether the data of the program has changed meanwhile. */
   readonly noted: (hasWritten: boolean) => void;
   readonly misplaced: Pick<MisplacedData, "begins" | "find">;
@@ -29,21 +31,29 @@ export function awaited<T = RunningProgram>(): PromiseWithResolvers<T> {
 const END_MS = 500;
 const DEAF = "the program still runs, but no longer listens on $PORT, as after a crash under nodemon or node --watch";
 
-/**
- * Returns whether the program ends. The host ends one that no longer listens, because a wrapper may outlive the server.
- *
- * @param end lets the host end it for that reason.
- */
-export async function endsSoon(
-  { port, ended }: { readonly port: number; readonly ended: Promise<unknown> },
-  end: (reason: string) => void,
-  clock: Clock,
-): Promise<boolean> {
-  if (await Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)])) return true;
-  if ((await connectionError(port)) !== "ECONNREFUSED") return false;
-  end(DEAF);
-  await ended;
-  return true;
+interface Ending {
+  /** Lets the host end the program for that reason. */
+  readonly end: (reason: string) => void;
+  readonly health: ProgramHealth;
+  readonly clock: Clock;
+}
+
+/** The host ends a program that no longer listens, or whose backend does not, because a wrapper may outlive the server. */
+export function endsOf(
+  { port, ended, backends }: ProgramProcess,
+  { end, health, clock }: Ending,
+): RunningProgram["ends"] {
+  const endsFor = async (reason: string | null): Promise<boolean> => {
+    if (reason === null) return false;
+    end(reason);
+    await ended;
+    return true;
+  };
+  return async (status) => {
+    if (status !== undefined) return await endsFor(backends.judge(status, health));
+    if (await Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)])) return true;
+    return await endsFor((await connectionError(port)) === "ECONNREFUSED" ? DEAF : backends.loss);
+  };
 }
 
 /** Returns `null` if a process listens there. One that was killed no longer does when its connections end. */

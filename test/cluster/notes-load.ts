@@ -37,3 +37,8 @@ export async function writeNotes(url: string, { clients, times, run }: NotesLoad
   expect(failed).toEqual([]);
   return sent.toSorted();
 }
+
+export async function readNotes(url: string): Promise<readonly string[]> {
+  const notes = (await (await fetch(url)).json()) as readonly { readonly text: string }[];
+  return notes.map(({ text }) => text).toSorted();
+}

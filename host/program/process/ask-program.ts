@@ -25,7 +25,7 @@ export const QUESTION = `${ICON.method} ${ICON.path}`;
 const UNEXPECTED = { ...ICON, headers: { expect: "hotspare" } };
 const UNEXPECTED_MS = 1000;
 /** These look for the icon by themselves, and say only for a page whether the workers behind them run. */
-const IN_FRONT = /^(?:nginx|openresty|apache|caddy|lighttpd)\b/i;
+export const IN_FRONT = /^(?:nginx|openresty|apache2?|httpd|caddy|lighttpd)\b/i;
 /** What servers say before their workers run. */
 const NOT_READY: ReadonlySet<number> = new Set([502, 503, 504]);
 

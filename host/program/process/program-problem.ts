@@ -4,32 +4,27 @@
  */
 import { closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
-import type { ProgramProcess } from "./program-process.ts";
+import { listenersOf } from "./program-listeners.ts";
 import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 
 /** What SQLite keeps beside a database. While a host has one open, its index (`-shm`) is there. */
 const BESIDE = /-(wal|shm|journal)$/;
 const MAGIC = "SQLite format 3\0";
-const LISTENS = "0A";
 /** Any address, or 127.0.0.1 in either order of bytes, also within IPv6. */
 const REACHED = /^0+$|(?:0100007F|7F000001)$/;
 const MAX_PROCESSES = 1000;
 const MORE_NAMES = 2;
 
-/** For a program that does not answer on `port`. `isForeign`: it closes connections there without an answer. */
-export function problemOfPort({
-  pid,
-  port,
-  isForeign,
-}: Pick<ProgramProcess, "pid" | "port" | "isForeign">): string | null {
-  const sockets = new Set(openFilesOf(pid).map((file) => /^socket:\[(\d+)\]$/.exec(file)?.[1]));
-  const listeners = ["tcp", "tcp6"].flatMap((table) =>
-    linesIn(`/proc/net/${table}`).flatMap((line) => {
-      const [, address = "", , state, , , , , , inode] = line.trim().split(/\s+/);
-      const [ip = "", hex = ""] = address.split(":");
-      return state === LISTENS && sockets.has(inode) ? [{ ip, port: Number.parseInt(hex, 16) }] : [];
-    }),
-  );
+interface AskedProgram {
+  readonly pid: number;
+  readonly port: number;
+  /** It closes connections there without an answer. */
+  readonly isForeign: boolean;
+}
+
+/** For a program that does not answer on `port`. */
+export function problemOfPort({ pid, port, isForeign }: AskedProgram): string | null {
+  const listeners = listenersOf(processesBelow(pid)).filter((one) => one.type === "tcp");
   const found = listeners.map((one) => one.port);
   if (found.includes(port) && !listeners.some((one) => one.port === port && REACHED.test(one.ip)))
     return `the program listens on $PORT (${port}), but not at 127.0.0.1, where its host calls it. Let it listen at 127.0.0.1, because localhost may mean ::1`;

@@ -7,7 +7,11 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import { sha256 } from "../../../shared/hash.ts";
+import { linesIn, namesIn } from "../../../shared/local-files.ts";
 import { askProgram, QUESTION } from "./ask-program.ts";
+import { ProgramBackends } from "./program-backends.ts";
+import { fixedPlaceOf } from "./program-listeners.ts";
+import { processesBelow } from "./program-problem.ts";
 
 export interface ProgramOptions {
   /** For a shell. */
@@ -60,6 +64,7 @@ export class ProgramProcess {
   readonly pid: number;
   /** Resolves with how it ended, as a sentence. */
   readonly ended: Promise<string>;
+  readonly backends: ProgramBackends;
   readonly #options: ProgramOptions;
   readonly #watcher: ChildProcess;
   readonly #watcherEnded: Promise<unknown>;
@@ -72,6 +77,7 @@ export class ProgramProcess {
   private constructor(options: ProgramOptions, port: number) {
     this.#options = options;
     this.port = port;
+    this.backends = new ProgramBackends(this, options.clock);
     const { command, data, run, env: more, unsetEnv } = options;
     const marks = { HOTSPARE_RUN: run, HOTSPARE_RUN_DATA: data };
     const env: NodeJS.ProcessEnv = { ...process.env, PORT: String(port), DATA: data, ...more, ...marks };
@@ -107,10 +113,24 @@ export class ProgramProcess {
     for (;;) {
       const asking = askProgram({ port, limitMs: ANSWER_MS, clock: this.#options.clock, onAsked });
       const answer = await Promise.race([asking, ended]);
-      if (answer === "ready" || answer === "busy") return;
       this.#isForeign = answer === "foreign";
+      if (answer === "ready" || answer === "busy") return await Promise.race([this.backends.ready(), ended]);
       await sleep(this.#options.clock, LOOK_MS);
     }
+  }
+
+  /** Its children, and daemons that have left it. */
+  get processes(): readonly number[] {
+    const mark = ` ${limitKibOf(this.#options.run) * 1024} `;
+    const marked = namesIn("/proc")
+      .map(Number)
+      .filter((pid) => pid > 0 && linesIn(`/proc/${pid}/limits`).some((line) => line.includes(mark)));
+    return [...new Set([...processesBelow(this.pid), ...marked])];
+  }
+
+  /** Where a second copy on this machine would listen, too; `null`: nowhere. */
+  get fixedPlace(): string | null {
+    return fixedPlaceOf(this.processes, this.port, this.#options.data);
   }
 
   /** Whether it listens on its port, and closes connections without an answer in HTTP. */

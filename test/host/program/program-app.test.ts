@@ -77,7 +77,7 @@ test.each([
     gate: { admit: async () => ({ isNamed: false }), flushed: async () => undefined },
     ready: async () => undefined,
     scanTouched: async () => undefined,
-    ends: async () => true,
+    ends: async (status) => status === undefined,
     misplaced: { begins: () => null },
     requests: new Set(),
   };
