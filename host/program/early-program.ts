@@ -5,7 +5,7 @@
 import { join } from "node:path";
 import { sleep } from "../../shared/clock.ts";
 import { reasonOf } from "../../shared/errors.ts";
-import type { ProgramReport } from "../../shared/wire/program-report.ts";
+import { NOT_IN_ADVANCE, type ProgramReport } from "../../shared/wire/program-report.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { asideData, unusedData } from "./data-news.ts";
 import { EarlyFolder, isBusy, Outdated } from "./data/early-folder.ts";
@@ -17,6 +17,7 @@ import { problemOfOpenFiles, usesFolder } from "./process/program-problem.ts";
 import { hasProgramOn, ProgramProcess } from "./process/program-process.ts";
 import type { ProgramRunnerOptions } from "./program-runner.ts";
 import { versionOf } from "./tables/program-tables.ts";
+import { findPlace, type StoredPlace } from "./tables/stored-answers.ts";
 import type { PublishedFolder } from "./data/published-folder.ts";
 import { untilAnswers } from "./process/until-answers.ts";
 
@@ -61,6 +62,8 @@ export class EarlyProgram {
   /** Files that somebody has changed in the folder of the configuration since this host used it. */
   #changed: readonly string[];
   readonly #left: LeftFolder;
+  /** `null`: this host is alone on its machine, or no primary has told yet where the program listens. */
+  #place: StoredPlace | null = null;
 
   constructor(options: EarlyProgramOptions, published: PublishedFolder, left: LeftFolder) {
     this.#options = options;
@@ -73,11 +76,17 @@ export class EarlyProgram {
 
   /** `null`: the pool has nothing to start it with. */
   get report(): ProgramReport | null {
+    if (this.#fixedPlace !== null) return null;
     return this.#health.starts === 0 && this.#startMs === null ? null : this.#health.report;
   }
 
   get problem(): string | null {
-    return this.#health.problem;
+    const place = this.#fixedPlace;
+    return place === null ? this.#health.problem : `${NOT_IN_ADVANCE}, because it also listens on ${place}`;
+  }
+
+  get #fixedPlace(): string | null {
+    return this.#place?.fixedPlace ?? null;
   }
 
   async stop(): Promise<void> {
@@ -155,6 +164,7 @@ export class EarlyProgram {
       version = await access.read({ type: "local" }, follow).catch(() => 0);
     }
     if (version === null || version === 0 || access.serving || this.#mayBeTaken()) return null;
+    if (!(await this.#mayShare())) return null;
     this.#startMs = null;
     this.#health.started();
     const path = await this.#copy();
@@ -169,6 +179,8 @@ export class EarlyProgram {
     if (noted) void this.#left.noteUse(STANDBY, { clock, log, signal: used.signal });
     const answers = untilAnswers(process, { access, health: this.#health, clock }).then(() => {
       this.#startMs = this.#health.answered();
+      // This host may have newer code than the primary.
+      this.#place &&= { epoch: access.fence?.epoch ?? 0, fixedPlace: process.fixedPlace };
       log.info({ port: process.port, ms: Math.round(this.#startMs) }, "the program answers, in advance of a takeover");
     });
     const { ended } = process;
@@ -176,6 +188,19 @@ export class EarlyProgram {
     // It goes on for a moment after the program has ended.
     followed.catch(() => undefined);
     return await Promise.race([ended, followed, answers.then(() => followed)]);
+  }
+
+  /**
+   * Whether the program may run beside the copies of other hosts. With a fixed inner port, the nginx of the primary could send writes to the
+   * backend of this standby, which discards them. So the primary's copy starts first, and shows whether there is such a port.
+   */
+  async #mayShare(): Promise<boolean> {
+    const { access, isAlone } = this.#options;
+    const isKnown = (): boolean => this.#place?.epoch === access.fence?.epoch;
+    if (isKnown() && this.#fixedPlace !== null) return false;
+    const isShared = !(await isAlone());
+    this.#place = isShared ? await access.read({ type: "local" }, findPlace).catch(() => null) : null;
+    return !isShared || (isKnown() && this.#fixedPlace === null);
   }
 
   /**
@@ -193,7 +218,7 @@ export class EarlyProgram {
     const { access, clock, data } = this.#options;
     for (let restMs = FOLLOW_MS; ;) {
       await sleep(clock, restMs, signal).catch(() => undefined);
-      if (signal.aborted || this.#running?.early !== early) return null;
+      if (signal.aborted || this.#running?.early !== early || this.#fixedPlace !== null) return null;
       const { folder, process } = { folder: early.folder.path, process: this.#running.process };
       if (folder !== data && usesFolder(process.pid, data))
         throw new Error(

@@ -2,18 +2,21 @@
 import { reasonOf } from "../../shared/errors.ts";
 import type { ProgramStart } from "../../shared/wire/program-report.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
+import type { ProgramProcess } from "./process/program-process.ts";
 import type { ProgramRunnerOptions } from "./program-runner.ts";
 import { startsOf, storeStart } from "./tables/program-starts.ts";
 import { writeTo } from "./tables/program-tables.ts";
-import { keepNotice } from "./tables/stored-answers.ts";
+import { keepNotice, storePlace } from "./tables/stored-answers.ts";
+
+type Options = Pick<ProgramRunnerOptions, "access" | "host" | "start" | "log">;
 
 export class KnownStarts {
-  readonly #options: Pick<ProgramRunnerOptions, "access" | "host" | "log">;
+  readonly #options: Options;
   #starts: readonly ProgramStart[] = [];
   /** What the pool had at the last look. */
   #seen = "";
 
-  constructor(options: Pick<ProgramRunnerOptions, "access" | "host" | "log">) {
+  constructor(options: Options) {
     this.#options = options;
   }
 
@@ -34,13 +37,17 @@ export class KnownStarts {
    * Stores it, and what people should read, because this host may lose the pool before they do.
    * @param ms `null`: the program has not answered yet, and may never do so.
    */
-  async remember(ms: number | null, health: ProgramHealth): Promise<void> {
-    const { access, host, log } = this.#options;
+  async remember(ms: number | null, health: ProgramHealth, program: ProgramProcess): Promise<void> {
+    const { access, host, start, log } = this.#options;
     const own = health.notice;
     if (ms === null && own === null) return;
+    // Standbys that share a machine wait for this before they start the program in advance.
+    const place = ms !== null &&
+      start === "early" && { epoch: access.fence?.epoch ?? 0, fixedPlace: program.fixedPlace };
     try {
       const { starts, notice } = await writeTo(access, (db, commit) => {
         if (ms !== null) storeStart(db, host, ms);
+        if (place) storePlace(db, place);
         return { starts: startsOf(db), notice: keepNotice(db, commit, own) };
       });
       this.#starts = starts;

@@ -329,7 +329,7 @@ export class ProgramRunner implements PrimaryTask {
     try {
       void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
       void replaced.delete();
-      void this.#starts.remember(null, health);
+      void this.#starts.remember(null, health, program);
       if (startMs === null) await this.#ready(program, health);
       hasAnswered = true;
       const requests = new Set<Promise<unknown>>();
@@ -338,7 +338,7 @@ export class ProgramRunner implements PrimaryTask {
       closed.complete();
       // The host may have lost the pool meanwhile, and would count as one that runs the program.
       signal.throwIfAborted();
-      void this.#starts.remember(startMs ?? this.#health.answered(), health);
+      void this.#starts.remember(startMs ?? this.#health.answered(), health, program);
       const misplaced = new MisplacedData({ program, folder, health, ownFolder: this.#options.folder });
       this.#program = { ...scanner, port: program.port, gate, ends, noted: health.noted, misplaced, requests };
       this.#awaited?.resolve(this.#program);

@@ -50,3 +50,10 @@ testWith(missing, "the host starts the server anew if its backend dies, and no r
     await until(() => backend() !== pid);
   });
 });
+
+testWith(missing, "standbys on one machine do not start a server with a fixed inner port in advance", async () => {
+  await begin("early");
+  await expectEachNoteOnce(switchOver);
+  await until(async () => /cannot start in advance.*also listens on port \d+/.test(await nodes.output("status")));
+  expect(await nodes.output("doctor")).toMatch(/warn.*cannot start in advance/);
+});

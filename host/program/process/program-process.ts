@@ -130,7 +130,8 @@ export class ProgramProcess {
 
   /** Where a second copy on this machine would listen, too; `null`: nowhere. */
   get fixedPlace(): string | null {
-    return fixedPlaceOf(this.processes, this.port, this.#options.data);
+    const unseen = this.backends.isMissing ? "a socket that its host cannot see" : null;
+    return fixedPlaceOf(this.processes, this.port, this.#options.data) ?? unseen;
   }
 
   /** Whether it listens on its port, and closes connections without an answer in HTTP. */

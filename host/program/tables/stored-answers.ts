@@ -63,3 +63,20 @@ export function keepNotice(db: Db, { logTimeMs }: Commit, notice: StoredNotice |
   }
   return row === undefined || forMs <= 0 ? null : { text: Buffer.from(row["body"] as Uint8Array).toString(), forMs };
 }
+
+/** What the primary of that epoch has found out about its program. It lies among the answers like a notice. */
+export interface StoredPlace {
+  readonly epoch: number;
+  /** Where a second copy of the program on the same machine would listen, too; `null`: nowhere. */
+  readonly fixedPlace: string | null;
+}
+
+const PLACE = "place";
+
+export const storePlace = (db: Db, place: StoredPlace): void =>
+  void db.prepare(KEEP).run(PLACE, Number.MAX_SAFE_INTEGER, null, null, Buffer.from(JSON.stringify(place)));
+
+export function findPlace(db: Db): StoredPlace | null {
+  const row = db.prepare("select body from program_answers where key = ?").get(PLACE);
+  return row === undefined ? null : (JSON.parse(Buffer.from(row["body"] as Uint8Array).toString()) as StoredPlace);
+}

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { Consistency } from "../../../host/commit/pool-access.ts";
 import { EarlyProgram, type StartedProgram } from "../../../host/program/early-program.ts";
 import { ProgramFailures } from "../../../host/program/process/program-failures.ts";
+import { hasProgramOn } from "../../../host/program/process/program-process.ts";
 import { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import {
   completeVersion,
@@ -16,6 +17,7 @@ import {
   versionOf,
   writeBlock,
 } from "../../../host/program/tables/program-tables.ts";
+import { storePlace } from "../../../host/program/tables/stored-answers.ts";
 import { LeftFolder } from "../../../host/program/data/left-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
@@ -65,6 +67,7 @@ beforeEach(() => {
   primary = new DatabaseSync(join(root, "served", "app.db"));
   primary.exec("create table t (a); create table app_migrations (id)");
   write(1);
+  storePlace(pool, { epoch: 3, fixedPlace: null });
 });
 afterEach(async () => {
   await early?.stop();
@@ -218,4 +221,28 @@ test("a program starts anew without a failure when the pool gets another databas
     return existsSync(join(data, "backup.db")) && program.report?.state === "answers";
   });
   expect([[...problems], program.report?.failed]).toEqual([[null], undefined]);
+});
+
+test("a standby beside other hosts does not start a program that has a fixed port at the primary", async () => {
+  storePlace(pool, { epoch: 3, fixedPlace: "port 8000" });
+  const program = start({ isAlone: false });
+  await until(() => program.problem?.endsWith("also listens on port 8000") === true);
+  expect(existsSync(join(root, "program", "early"))).toBe(false);
+});
+
+test("a standby that is alone on its machine starts a program with a fixed port", async () => {
+  storePlace(pool, { epoch: 3, fixedPlace: "port 8000" });
+  start();
+  await answers();
+  expect(early?.problem).toBeNull();
+});
+
+test.each([
+  ["a fixed name", `"inner"`, false],
+  ["$PORT in its name", "process.env.PORT", true],
+])("a standby beside other hosts judges new code whose socket has %s", async (_, name, isKept) => {
+  const program = start({ isAlone: false, does: `require("node:net").createServer().listen("${root}/" + ${name})` });
+  await until(() => program.problem !== null || program.report?.state === "answers");
+  expect(program.problem).toEqual(isKept ? null : expect.stringContaining(`also listens on ${root}/inner`));
+  await until(async () => (await hasProgramOn(join(root, "program", "early"))) === isKept);
 });

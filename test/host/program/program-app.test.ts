@@ -77,7 +77,7 @@ test.each([
     gate: { admit: async () => ({ isNamed: false }), flushed: async () => undefined },
     ready: async () => undefined,
     scanTouched: async () => undefined,
-    ends: async (status) => status === undefined,
+    ends: async (status?: number) => status === undefined,
     misplaced: { begins: () => null },
     requests: new Set(),
   };
@@ -108,6 +108,7 @@ test("the answer to a GET waits for a record of the files that it has written", 
     gate: { flushed: async () => void steps.push("published") },
     ready: async () => undefined,
     scanTouched: async () => void steps.push("scanned"),
+    ends: async () => false,
     requests: new Set(),
   };
   const app = fastify();
@@ -135,6 +136,7 @@ test("the log names a stream that answers a POST, once", async () => {
     ready: nothing,
     scan: nothing,
     noted: nothing,
+    ends: async () => false,
     gate: { admit: async () => ({}), answer: async () => false },
     misplaced: { begins: () => null },
     requests: new Set(),

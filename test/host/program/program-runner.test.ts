@@ -29,6 +29,7 @@ import { ProgramRunner, type ProgramRunnerOptions } from "../../../host/program/
 import { programStarts } from "../../../host/program/tables/program-starts.ts";
 import { programParts } from "../../../host/program/tables/program-parts.ts";
 import { programTables, programTimes } from "../../../host/program/tables/program-tables.ts";
+import { storePlace } from "../../../host/program/tables/stored-answers.ts";
 import { replacedBlocks } from "../../../host/program/tables/replaced-blocks.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { Write } from "../../../host/store/store.ts";
@@ -635,6 +636,7 @@ test("the pool does not take a change of a folder that is old because the progra
   };
   runner = start(COUNTER);
   await serve(1, "1");
+  storePlace(memory as unknown as Db, { epoch: 3, fixedPlace: null });
   runner = startWith(COUNTER, { start: "early", isAlone: async () => false });
   await until(() => runner.program?.state === "answers");
   await serve(2, "2");

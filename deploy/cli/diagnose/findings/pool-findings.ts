@@ -2,7 +2,13 @@
 import { hangProblemOf } from "../../../../shared/wire/eligibility.ts";
 import { maintenanceAt } from "../../../../shared/formats/revisions/decisions.ts";
 import { slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
-import { failureText, longStart, programRemarks, slowStart } from "../../../../shared/wire/program-report.ts";
+import {
+  failureText,
+  longStart,
+  NOT_IN_ADVANCE,
+  programRemarks,
+  slowStart,
+} from "../../../../shared/wire/program-report.ts";
 import type { PoolReport } from "../../../../shared/wire/reports.ts";
 import { formatTime } from "../../../../shared/runtime/output/time-text.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
@@ -39,6 +45,14 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
     if (workerProblem === undefined || facts.status.pools.some(({ id, state }) => id === pool && state === "failing"))
       return [];
     const text = `pool ${pool} at ${host}: ${workerProblem}`;
+    if (workerProblem.startsWith(NOT_IN_ADVANCE))
+      return [
+        warning(
+          SUBJECT,
+          text,
+          "remove start: early, or use a Unix socket with $PORT in its name. Until then the program starts at the takeover",
+        ),
+      ];
     // A worker calls the primary, which rejects a message of another time.
     if (workerProblem.includes("outside the time window")) {
       const follows = [[host, ...facts.config.hosts.map(({ id }) => id)].map((id) => trouble.clock(id))];
