@@ -12,7 +12,7 @@ import {
 import { exportEntry, soleHostOf } from "../../shared/formats/revisions/pool-decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { entryOf } from "../../shared/wire/pool-entry.ts";
-import { brokenProgram, hopelessStart, likelyStart, longStart } from "../../shared/wire/program-report.ts";
+import { brokenProgram, hasFailed, hopelessStart, likelyStart, longStart } from "../../shared/wire/program-report.ts";
 import { releaseName, releaseOf } from "../../shared/wire/release-name.ts";
 import type { HostReport, PoolReport } from "../../shared/wire/reports.ts";
 import { EXPIRED, hasExpired } from "../../shared/wire/eligibility.ts";
@@ -144,12 +144,19 @@ function poolView(seen: SeenPool, heard: Heard) {
         ...(start !== null && { startMs: start.ms }),
       };
     }),
-    trouble: entering ?? problem?.trouble ?? (broken === null ? null : `${primary}: ${broken}`),
+    trouble:
+      entering ?? problem?.trouble ?? (broken === null ? null : `${primary}: ${broken}${keptText(id, own, heard)}`),
     ...OF_PRIMARY.from(own),
     exported: exportEntry(decided, id),
     alone: soleHostOf(decided, id),
   };
 }
+
+/** At other times a host hands its pool on when the program has failed again and again. */
+const keptText = (pool: string, own: Pick<PoolReport, "program"> | undefined, { decisions, wallMs }: Heard): string =>
+  hasFailed(own ?? null) && maintenanceAt(decisions, wallMs) !== null
+    ? `. During the maintenance no other host tries it by itself; hotspare switchover --pool ${pool} lets one do so`
+    : "";
 
 /**
  * Returns why nobody can write; `null`: somebody can. A primary without the vault answers reads of its own state, and no

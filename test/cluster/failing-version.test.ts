@@ -6,8 +6,8 @@ import { copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { until } from "../until.ts";
-import { Nodes } from "./nodes.ts";
-import { writeNotes } from "./notes-load.ts";
+import { Nodes, ON_LOOPBACK } from "./nodes.ts";
+import { readNotes, writeNotes } from "./notes-load.ts";
 
 const SERVER = join(import.meta.dirname, "..", "..", "examples", "notes", "server.js");
 const CLIENTS = 200;
@@ -40,7 +40,23 @@ test("no request fails while a version that does not start is switched in and ou
       copyFileSync(SERVER, version);
     },
   });
-  const answer = await fetch(`${nodes.url()}/notes`);
-  const notes = ((await answer.json()) as readonly { readonly text: string }[]).map(({ text }) => text);
-  expect(notes.toSorted()).toEqual(written);
+  expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
+});
+
+test("a switchover to a bad version during a maintenance gives the pool back, and status says why a failover does not", async () => {
+  const pools = `pools: [{ id: main, run: "test $MACHINE != host-b && exec node ${SERVER}", data: ./notes, preferred: [host-a] }]`;
+  const placement = { ...ON_LOOPBACK, environment: (id: string) => ({ MACHINE: id }) };
+  nodes = await Nodes.make({ hosts: 2, proxies: 1, extra: pools, placement });
+  mkdirSync(join(nodes.folder, "notes"));
+  nodes.startAll();
+  expect(await nodes.served()).toBe("host-a");
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  await nodes.command("maintenance", "on", "--reason", "new version");
+  const run = (): Promise<void> =>
+    expect(nodes.command("switchover")).rejects.toThrow(/exit code 1.*given the pool back to host-a, which serves/);
+  const written = await writeNotes(`${nodes.url()}/notes`, { clients: 4, times: 2, run });
+  expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
+  await expect(nodes.command("failover", "--yes")).rejects.toThrow("its program did not answer");
+  await until(async () => (await nodes.output("status")).includes("During the maintenance no other host tries it"));
+  await nodes.command("switchover", "--pool", "main");
 });

@@ -109,3 +109,19 @@ test("standbys say that an entry does not suit the rows, while the old applicati
   await writers.stop();
   expect(writers.failures).toEqual([]);
 });
+
+test("a switchover during a maintenance gives the pool back if the entry fails with rows that came after its trial", async () => {
+  const { writers, first } = await begin(ONE);
+  await replaceStandbys(first, "one space");
+  await nodes.command("maintenance", "on", "--reason", "new version");
+  await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
+  await fetch(`${nodes.url()}/spaces/late`, {
+    method: "PUT",
+    body: "{}",
+    headers: { "content-type": "application/json" },
+  });
+  await expect(nodes.command("switchover")).rejects.toThrow(`given the pool back to ${first}`);
+  await written(writers);
+  await writers.stop();
+  expect(writers.failures).toEqual([]);
+});

@@ -25,6 +25,7 @@ const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
   },
   "40 MiB": large(40),
   "70 MiB": large(70),
+  "one space": { id: "one-space", sql: "create unique index one_space on spaces (length(space))" },
   wrong: { id: "wrong", sql: "create unique index one_for_each_space on documents (space)" },
 };
 const added = ENTRIES[process.env["HOTSPARE_TEST_APP"] ?? ""];

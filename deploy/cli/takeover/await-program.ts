@@ -1,5 +1,6 @@
 /** Waits after a takeover until the pool's program answers. Its host serves before that, but clients still wait. */
 import { sleep } from "../../../shared/clock.ts";
+import { maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { brokenProgram, failureCount } from "../../../shared/wire/program-report.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
@@ -41,7 +42,8 @@ export async function awaitProgram(
   for (;;) {
     const snapshot = await link.snapshot();
     const look = programAt(snapshot, pool, term, oldFailures);
-    oldFailures ??= failureCount(poolEntryAt(snapshot, term.owner, pool));
+    const failures = failureCount(poolEntryAt(snapshot, term.owner, pool));
+    oldFailures ??= failures;
     const waitedMs = clock.monotonicMs() - beganMs;
     if (look.type === "answers") return { waitedMs, failure: null };
     problem = look.problem ?? problem;
@@ -55,6 +57,9 @@ export async function awaitProgram(
       // Until then requests wait for somebody to repair it.
       waitedMs - failedMs >= park.waitMs;
     const why = problem === null ? "" : `: ${problem}`;
+    // At other times that host would hand the pool on now.
+    if (look.type === "waits" && failures > oldFailures && maintenanceAt(snapshot.decisions, clock.wallMs()) !== null)
+      return { waitedMs, failure: `${term.owner} took it over, but its program did not answer${why}` };
     if (look.type === "moved" && problem === null)
       return { waitedMs, failure: `${term.owner} took it over, and lost it again. ${look.text}; ${WHY_MOVED}` };
     if (isOver)

@@ -5,12 +5,30 @@
 import { sleep } from "../../../shared/clock.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
-import type { ForcedOrder, ForcedTakeover } from "../cluster/forced-takeover.ts";
+import { awaitProgram } from "./await-program.ts";
+import { force, type ForcedOrder, type ForcedTakeover } from "../cluster/forced-takeover.ts";
 import { findServing, poolEntryIn, rolesText, type ClusterClient } from "../cluster/cluster-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
 
 /** Pause between two looks for the host that serves. */
 const LOOK_MS = 100;
+
+/** Orders the takeover, and resolves when clients get answers. @throws {HotspareError} HS_PROMOTE_REFUSED, HS_UNREACHABLE. */
+export async function forceAndAwait(
+  client: ClusterClient,
+  takeover: ForcedTakeover,
+  order: Pick<ForcedOrder, "cause" | "loss">,
+): Promise<FenceMessage> {
+  const { clock, config } = client;
+  const nowMs = (): number => clock.monotonicMs();
+  const untilMs = nowMs() + config.takeover.timeoutMs;
+  const ordered = await force(client, takeover, { ...order, untilMs, nowMs });
+  await client.requestProbes(takeover.target);
+  const fence = await awaitServing(client, takeover, ordered, { untilMs, clock });
+  const { failure } = await awaitProgram(client, takeover.pool, fence);
+  if (failure !== null) throw new HotspareError("HS_PROMOTE_REFUSED", { reason: failure });
+  return fence;
+}
 
 /**
  * Returns the fence under which `target` serves: `fence`, or a newer one.

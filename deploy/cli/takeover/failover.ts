@@ -1,13 +1,11 @@
 /** `hotspare failover`: orders a host to take a pool over at once, whatever proxies and primary report. */
 import { InvalidArgumentError } from "commander";
-import { HotspareError } from "../../../shared/errors.ts";
 import { readHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import { slot, type Slot } from "../../../shared/position.ts";
 import { lossConsequences, lossText, readLoss, withoutAlarm, type AcceptedLoss } from "../cluster/accepted-loss.ts";
-import { awaitProgram } from "./await-program.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { consequences, force, planTakeover, type ForcedTakeover } from "../cluster/forced-takeover.ts";
+import { consequences, planTakeover, type ForcedTakeover } from "../cluster/forced-takeover.ts";
 import {
   causeOf,
   operationCommand,
@@ -22,7 +20,7 @@ import type { PoolOption } from "../terminal/command.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { nextStatusFile } from "../vault-reader/next-status-file.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
-import { awaitServing } from "./await-serving.ts";
+import { forceAndAwait } from "./await-serving.ts";
 
 interface FailoverOptions extends PoolOption {
   readonly to?: string;
@@ -62,14 +60,8 @@ export const failover: CommandOperation<FailoverOptions> = {
     const { pool, target, serving } = takeover;
     const cause = `${causeOf(order, "failover")}${loss ? `; gives up ${lossText(loss)}` : ""}`;
     const spinner = new Spinner(context, `${target} takes pool ${pool} over`);
-    const nowMs = (): number => context.clock.monotonicMs();
-    const untilMs = nowMs() + client.config.takeover.timeoutMs;
     try {
-      const ordered = await force(client, takeover, { cause, loss, untilMs, nowMs });
-      await client.requestProbes(target);
-      const fence = await awaitServing(client, takeover, ordered, { untilMs, clock: context.clock });
-      const { failure } = await awaitProgram(client, pool, fence);
-      if (failure !== null) throw new HotspareError("HS_PROMOTE_REFUSED", { reason: failure });
+      const fence = await forceAndAwait(client, takeover, { cause, loss });
       return {
         text: `${target} serves pool ${pool} in epoch ${fence.epoch}`,
         result: { pool, from: serving, to: target, ...(loss && { loss }), fence },

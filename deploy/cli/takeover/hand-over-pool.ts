@@ -7,6 +7,7 @@ import type { Answer } from "../../../shared/wire/messages.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
 import { isOpening } from "../../../shared/wire/eligibility.ts";
 import { awaitProgram } from "./await-program.ts";
+import { giveBack } from "./give-back.ts";
 import {
   findServing,
   poolEntryIn,
@@ -39,6 +40,22 @@ interface HandedOver {
 
 /** @throws {HotspareError} HS_POOL_UNSERVED, HS_HANDOVER_REFUSED, HS_OPERATION_BUSY, HS_UNREACHABLE. */
 export async function handOverPool(
+  link: ClusterClient,
+  snapshot: ClusterSnapshot,
+  handover: PoolHandover,
+): Promise<HandedOver> {
+  try {
+    return await moveAndAwait(link, snapshot, handover);
+  } catch (error) {
+    if (handover.dryRun || !isHotspareError(error) || error.code !== "HS_HANDOVER_REFUSED") throw error;
+    const { pool, cause } = handover;
+    const back = await giveBack(link, { pool, from: servingHost(snapshot, pool).host.id, cause });
+    if (back === null) throw error;
+    throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${String(error.details["reason"])}. ${back}` });
+  }
+}
+
+async function moveAndAwait(
   link: ClusterClient,
   snapshot: ClusterSnapshot,
   handover: PoolHandover,

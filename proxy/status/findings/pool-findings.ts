@@ -76,7 +76,7 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
       return {
         ...bad(
           `The program of ${id} ${hangs ? "hangs" : "does not run"}.`,
-          `Its requests ${hangs ? "wait" : "fail"}. ${why}`,
+          `Its requests ${hangs ? "wait" : "wait, and fail if it ends again and again"}. ${why}`,
           correct,
         ),
         lines: [line],
