@@ -16,6 +16,7 @@ export interface LongPart {
 const LAST_SEED = 1_000_000_000;
 const CHAOS = "root, ip, nft, faketime";
 const NEEDS: Readonly<Record<string, string>> = {
+  "behind-nginx": "nginx",
   chaos: CHAOS,
   clocks: "faketime",
   containers: "unshare, tini",
