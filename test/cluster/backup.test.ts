@@ -239,6 +239,9 @@ test("backup adopt refuses the folder in which the original runs its server, and
   expect(() => execFileSync(process.execPath, inPlace, { stdio: "pipe" })).toThrow(
     /has served pool main, .* empty folder/,
   );
+  await nodes.signal("host-a", "SIGTERM");
+  expect(() => execFileSync(process.execPath, args, { stdio: "pipe" })).toThrow(/may be the data of the original/);
+  expect(existsSync(config)).toBe(false);
 });
 
 test("restore writes no copy into the folder of a server", async () => {

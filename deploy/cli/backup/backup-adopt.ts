@@ -12,6 +12,8 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { readConfigCopy } from "../../../host/backup/config-copy.ts";
 import type { BackupPlace } from "../../../host/backup/open-place.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { namesIn } from "../../../shared/local-files.ts";
+import { isInside } from "../../../shared/vault/mount.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
 import { poolFolder } from "../../../shared/vault/layout.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
@@ -84,6 +86,7 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     if (old !== null) for (const line of otherPrograms(adopted, saved)) print(line);
     // A pool keeps the path of its `data`, so writes to the copy would reach the original.
     refuseClaimedData(adopted, "adopt the backup on another machine");
+    if (kept === null) refuseFilledData(adopted);
     for (const { pool } of spans.filter((span) => adopted.pools.every(({ id }) => id !== span.pool)))
       print(
         `pool ${pool} is copied, but ${kept === null ? "the saved configuration" : file} lacks it. To serve it, run hotspare pool add ${pool} with its --app and --route`,
@@ -119,6 +122,14 @@ function refuseServed({ file, hosts }: Config, spans: readonly BackupSpan[]): vo
   const served = spans.find(({ pool }) => hosts.some(({ data }) => existsSync(join(data, "pools", pool))));
   if (served === undefined) return;
   const reason = `${file} is a cluster that has served pool ${served.pool}, and backup adopt makes a new one. Run it in an empty folder. To take this cluster back to an earlier state, see docs/backup.md, Getting an earlier state`;
+  throw new HotspareError("HS_USAGE", { reason });
+}
+
+/** A stopped original would take what the copy leaves in its folder for a change by hand. */
+function refuseFilledData({ pools }: Config): void {
+  const filled = pools.find(({ data }) => data !== null && !isInside(data, process.cwd()) && namesIn(data).length > 0);
+  if (filled === undefined) return;
+  const reason = `the server of pool ${filled.id} would write to ${filled.data}, which may be the data of the original. Adopt the backup on another machine. If the original is gone for good, move that folder aside, and keep it: it may be newer than the backup`;
   throw new HotspareError("HS_USAGE", { reason });
 }
 
