@@ -30,6 +30,8 @@ export interface StartedProgram {
   readonly startMs: number | null;
   /** The mark of the folder as the pool has it. */
   readonly mark: string;
+  /** Whether a later primary of this machine has the folder by now. This host must not touch it then. */
+  readonly isTaken: () => boolean;
 }
 
 interface Running {
@@ -113,7 +115,14 @@ export class EarlyProgram {
       if (folder.path !== data) log.warn({ reason: unusedData(data, folder.path) }, "the program has another folder");
       const { process, used } = running;
       used.abort();
-      return { process, folder: running.early.release(), health: this.#health, startMs: this.#startMs, mark };
+      return {
+        process,
+        folder: running.early.release(),
+        health: this.#health,
+        startMs: this.#startMs,
+        mark,
+        isTaken: () => false,
+      };
     } catch (error) {
       log.warn({ reason: reasonOf(error) }, "the program starts anew");
       await this.#end();

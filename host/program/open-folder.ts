@@ -2,12 +2,13 @@
 import { existsSync } from "node:fs";
 import type { FastifyBaseLogger } from "fastify";
 import { sleep, type Clock } from "../../shared/clock.ts";
-import { isHotspareError } from "../../shared/errors.ts";
+import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { accessProblem } from "../../shared/vault/access-problem.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import type { Db, Row } from "../store/sqlite/db.ts";
 import type { LeftFolder } from "./data/left-folder.ts";
+import type { Neighbours } from "./data/neighbours.ts";
 import { ProgramFolder } from "./data/program-folder.ts";
 import { asideData, foreignData, movedData, olderData, rescuedData, restoredData, takenData } from "./data-news.ts";
 import { editOf } from "./data/folder-edit.ts";
@@ -36,8 +37,9 @@ export interface OpenFolderOptions extends Following {
   readonly health: Pick<ProgramHealth, "noticed" | "isBack" | "stored">;
   readonly files: PublishOptions["files"];
   readonly log: Pick<FastifyBaseLogger, "warn">;
-  /** Whether another host of this machine has served with the same folder. */
-  readonly isShared: () => boolean;
+  readonly neighbours: Neighbours;
+  /** Whether a later primary of this machine has the folder by now. */
+  readonly isTaken: () => boolean;
 }
 
 const FOLLOW_BYTES = 4 * 1024 * 1024;
@@ -67,7 +69,7 @@ async function rescue({ access, data, published, left, health }: OpenFolderOptio
 }
 
 async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
-  const { access, data, published, left, health, isShared } = options;
+  const { access, data, published, left, health, neighbours } = options;
   // Another host of this machine may have the folder by now, also if this one was paused while it ended other programs.
   const follow = (): Promise<number | null> =>
     access.read({ type: "linearizable" }, (db) =>
@@ -82,7 +84,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     published.own(data);
     left.enter();
   }
-  const newer = version > 0 ? left.changedSince(epoch, !isShared()) : [];
+  const newer = version > 0 ? neighbours.changedSince(left, epoch) : [];
   const changed = await published.different(data, newer);
   let isOlder = false;
   if (version > 0 && left.isChanged(epoch)) {
@@ -105,9 +107,10 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     }
   }
   if (version > 0) beforeReplacing(data, options.log);
+  if (options.isTaken()) throw new HotspareError("HS_NOT_PRIMARY", { pool: access.id });
   left.enter();
   if (version > 0) {
-    const isForeign = !published.isOwn(data) && !isShared();
+    const isForeign = !published.isOwn(data) && !neighbours.haveServed;
     const aside = published.moveTo(data, isOlder ? [...filesBelow(data, "")] : changed);
     if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
     else if (aside !== null && isOlder) health.noticed(olderData(data, aside));

@@ -23,14 +23,15 @@ import { folderScanner } from "./scan/folder-scanner.ts";
 import { LoadedProgram } from "./loaded-program.ts";
 import { KnownStarts } from "./known-starts.ts";
 import { LeftFolder } from "./data/left-folder.ts";
-import { openFolder } from "./open-folder.ts";
+import type { NeighboursOptions } from "./data/neighbours.ts";
+import { startProgram } from "./start-program.ts";
 import { MANY_FAILURES, nextHosts, ProgramFailures, type NextHosts } from "./process/program-failures.ts";
 import { ProgramHealth } from "./process/program-health.ts";
 import { diagnoseProgram } from "./process/diagnose-program.ts";
 import { MisplacedData } from "./process/misplaced-data.ts";
 import { usesDeleted, writesTo } from "./process/program-problem.ts";
 import { endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
-import { ProgramProcess } from "./process/program-process.ts";
+import type { ProgramProcess } from "./process/program-process.ts";
 import { awaited, endsOf, type RunningProgram } from "./running-program.ts";
 import { publishProgram } from "./publish-program.ts";
 import { publishReplaced } from "./publish-replaced.ts";
@@ -42,15 +43,13 @@ import { StandbyCopy } from "./standby-copy.ts";
 import { untilAnswers } from "./process/until-answers.ts";
 import { watchFolder } from "./watch-folder.ts";
 
-export interface ProgramRunnerOptions extends FolderUse {
+export interface ProgramRunnerOptions extends FolderUse, NeighboursOptions {
   readonly access: PoolAccess;
   /** For large files of the program. */
   readonly files: Pick<PoolFiles, "store" | "refer" | "read">;
   /** This host. */
   readonly host: NodeId;
   readonly command: string;
-  /** Folder in which its data is kept ready for a takeover. */
-  readonly folder: string;
   /** Another text in each process of this host. */
   readonly name: string;
   readonly env: Readonly<Record<string, string>>;
@@ -61,8 +60,6 @@ export interface ProgramRunnerOptions extends FolderUse {
   readonly parkMs: number;
   /** Whether no other host runs on this machine. */
   readonly isAlone: () => Promise<boolean>;
-  /** Whether another host of this machine has served with the same `data`. */
-  readonly isShared: () => boolean;
   readonly clock: Clock;
   readonly log: Pick<FastifyBaseLogger, "info" | "warn" | "error">;
 }
@@ -270,7 +267,11 @@ export class ProgramRunner implements PrimaryTask {
     const { access, clock, files, log } = this.#options;
     const broken = awaited<string>();
     const epoch = access.fence?.epoch ?? 0;
-    const { process: program, folder, health, mark, startMs } = await this.#start();
+    const { process: program, folder, health, mark, startMs, isTaken } = await this.#start();
+    const isInData = folder.path === this.folder;
+    const requireOwn = (): void => {
+      if (isTaken()) throw this.#notPrimary();
+    };
     let [hasEnded, hasAnswered] = [false, false];
     void program.ended.then(() => (hasEnded = true));
     const over = new AbortController();
@@ -283,7 +284,7 @@ export class ProgramRunner implements PrimaryTask {
       clock,
     });
     // At once: a request that is sent again must find the next program.
-    const scanner = folderScanner(folder, { clock, health, signal: over.signal, onError: broken.reject });
+    const scanner = folderScanner(folder, { clock, health, signal: over.signal, requireOwn, onError: broken.reject });
     const { scan } = scanner;
     const ends = endsOf(program, { end: broken.resolve, health, clock });
     const finished = new FinishedFiles({ folder, pid: program.pid, scan, ends, log, clock, signal: over.signal });
@@ -327,7 +328,7 @@ export class ProgramRunner implements PrimaryTask {
     signal.addEventListener("abort", stop, { once: true });
     if (signal.aborted) stop();
     try {
-      void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
+      if (isInData) void this.#left.noteUse(epoch, { clock, log, signal: over.signal });
       void replaced.delete();
       void this.#starts.remember(null, health, program);
       if (startMs === null) await this.#ready(program, health);
@@ -356,11 +357,12 @@ export class ProgramRunner implements PrimaryTask {
       over.abort();
       if (this.#program?.gate === gate) [this.#program, this.#awaited] = [null, awaited()];
       await Promise.all([program.stop(), gate.close(new HotspareError("HS_NOT_APPLIED", {}))]);
-      if (isLost) isLost = !(await publishReplaced(folder, health, { ...this.#options, published: this.#published }));
+      const shared = { ...this.#options, published: this.#published, isTaken };
+      if (isLost && !isTaken()) isLost = !(await publishReplaced(folder, health, shared));
       const start = { startMark: hasAnswered ? null : mark, hasFailed };
-      reportFolder(folder, { access, published: this.#published, health, deleted, isLost, log, ...start });
+      if (!isTaken()) reportFolder(folder, { ...shared, health, deleted, isLost, ...start });
       folder.close();
-      this.#left.leave(epoch, folder.path);
+      if (isInData && !isTaken()) this.#left.leave(epoch);
     }
   }
 
@@ -373,20 +375,13 @@ export class ProgramRunner implements PrimaryTask {
       this.#health = started.health;
       return started;
     }
-    const { command, data, name, env, unsetEnv, clock } = this.#options;
-    const health = this.#health;
-    health.started();
-    const folder = await openFolder({ ...this.#options, health, published: this.#published, left: this.#left });
-    const { mark } = folder;
-    const run = `${name}-${clock.monotonicMs()}`;
-    const { onLine } = health;
-    const { endNote } = this.#left;
-    const loaded = this.#loaded;
-    this.#loaded = null;
-    const waiting = (await loaded?.take()) ?? null;
-    if (waiting !== null) return { process: waiting, folder, health, startMs: null, mark };
-    const process = await ProgramProcess.start({ command, data, run, env, unsetEnv, endNote, clock, onLine });
-    return { process, folder, health, startMs: null, mark };
+    const takeLoaded = async (): Promise<ProgramProcess | null> => {
+      const loaded = this.#loaded;
+      this.#loaded = null;
+      return (await loaded?.take()) ?? null;
+    };
+    const parts = { health: this.#health, published: this.#published, left: this.#left };
+    return await startProgram({ ...this.#options, ...parts }, takeLoaded);
   }
 
   async #ready(program: ProgramProcess, health: ProgramHealth): Promise<void> {

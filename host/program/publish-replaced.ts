@@ -12,6 +12,8 @@ import { publishProgram, type PublishOptions } from "./publish-program.ts";
 
 interface ReplacedOptions extends Pick<PublishOptions, "access" | "files"> {
   readonly published: Pick<PublishedFolder, "save">;
+  /** Whether a later primary of this machine has the folder by now. */
+  readonly isTaken: () => boolean;
   readonly log: Pick<FastifyBaseLogger, "error">;
 }
 
@@ -19,7 +21,7 @@ interface ReplacedOptions extends Pick<PublishOptions, "access" | "files"> {
 export async function publishReplaced(
   folder: ProgramFolder,
   health: ProgramHealth,
-  { access, files, published, log }: ReplacedOptions,
+  { access, files, published, isTaken, log }: ReplacedOptions,
 ): Promise<boolean> {
   if (folder.isGone) return false;
   const { foreign } = folder;
@@ -31,6 +33,7 @@ export async function publishReplaced(
     await publishProgram({ access, folder, files, onStored: health.stored }, { answers: [], unanswered: [] });
     health.noticed(news);
   } catch (error) {
+    if (isTaken()) return false;
     const reason = reasonOf(error);
     log.error({ reason }, "the pool does not have the databases that somebody has replaced");
     const kept = published.save(folder.path, foreign);

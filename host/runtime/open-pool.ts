@@ -17,7 +17,6 @@ import { loadInTime } from "./load-app.ts";
 import type { PoolFiles } from "../app/files/pool-files.ts";
 import { programApp } from "../program/program-app.ts";
 import { ProgramRunner } from "../program/program-runner.ts";
-import { hasServedWith } from "../program/data/published-folder.ts";
 import { mayBeThisMachine } from "../../shared/net/this-machine.ts";
 import { secretVariables } from "../hooks/secret-variables.ts";
 import { RoleHooks } from "../hooks/role-hooks.ts";
@@ -310,8 +309,11 @@ function runnerOf(
       const others = config().hosts.filter((host) => host.id !== own.id);
       return !(await Promise.all(others.map(({ control }) => mayBeThisMachine(control)))).includes(true);
     },
-    isShared: () =>
-      config().hosts.some((host) => host.id !== own.id && hasServedWith(programFolderOf(host.data, id), data)),
+    // Hosts on different machines may have the same path.
+    otherFolders: () =>
+      config()
+        .hosts.filter((host) => host.data !== own.data)
+        .map((host) => programFolderOf(host.data, id)),
     clock,
     log: log.child({ pool: id }),
   });

@@ -61,12 +61,20 @@ export class LeftFolder {
     return this.#read()?.left ?? 0;
   }
 
+  /** Whether the note says when the program has ended. */
+  get hasEnded(): boolean {
+    const [noted, ended] = [this.#note, this.endNote].map(
+      (file) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0,
+    );
+    return this.#read()?.state !== USED || (ended ?? 0) >= (noted ?? 0);
+  }
+
   /**
-   * Call it when no process of the program is left. `epoch`: in which this host has served. `used`: the folder in which the
-   * program ran. If that was another one, this one lacks acknowledged writes, and the pool must never take it as it is.
+   * Call it when no process of the program is left. `epoch`: in which this host has served. If the program ran in another folder, the
+   * note must stay as it is: this one lacks acknowledged writes then, and the pool must never take it.
    */
-  leave(epoch: number, used = this.#data): void {
-    const state = used === this.#data ? `${this.#state()} ${this.#places().join(" ")} ${this.#identity()}` : USED;
+  leave(epoch: number): void {
+    const state = `${this.#state()} ${this.#places().join(" ")} ${this.#identity()}`;
     writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${state}`);
   }
 

@@ -18,6 +18,8 @@ export interface FolderScannerOptions {
   readonly clock: Clock;
   readonly health: ProgramHealth;
   readonly signal: AbortSignal;
+  /** Throws if another host has the folder by now. A scan may change files. */
+  readonly requireOwn?: () => void;
   /** Called before the caller learns of it. */
   readonly onError: (error: unknown) => void;
 }
@@ -29,11 +31,14 @@ const LATE_MS = 2000;
 
 export function folderScanner(
   folder: ProgramFolder,
-  { clock, health, signal, onError }: FolderScannerOptions,
+  { clock, health, signal, requireOwn, onError }: FolderScannerOptions,
 ): FolderScanner {
   const recent = new RecentFiles(folder, clock);
   const touched = new TouchedFiles(folder, recent);
-  const scanNow = (isPatient = false): string | null => recent.around(() => folder.scan(isPatient));
+  const scanNow = (isPatient = false): string | null => {
+    requireOwn?.();
+    return recent.around(() => folder.scan(isPatient));
+  };
   signal.addEventListener("abort", () => touched.close(), { once: true });
   if (signal.aborted) touched.close();
   /** Waits while more and more files vanish, for the folder itself may follow them. */

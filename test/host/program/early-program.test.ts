@@ -109,7 +109,7 @@ function start({ isAlone = true, does = "", changed = [] as string[] } = {}): Ea
     start: "early" as const,
     parkMs: 30_000,
     isAlone: async () => isAlone,
-    isShared: () => false,
+    otherFolders: () => [],
     clock: systemClock,
     log: silent,
     failures: new ProgramFailures(systemClock),

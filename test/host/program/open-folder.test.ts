@@ -20,6 +20,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { zstdCompressSync } from "node:zlib";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { Neighbours } from "../../../host/program/data/neighbours.ts";
 import { LeftFolder } from "../../../host/program/data/left-folder.ts";
 import type { ProgramFolder } from "../../../host/program/data/program-folder.ts";
 import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
@@ -83,7 +84,8 @@ async function serve(epoch: number, program = "program"): Promise<void> {
     stored: () => undefined,
   };
   const log = { warn: (fields: unknown) => void notices.push((fields as { reason: string }).reason) };
-  const own = { files: NO_LARGE_FILES, host: "host-a" as NodeId, isShared: () => false };
+  const neighbours = new Neighbours({ data, folder: root, otherFolders: () => [] });
+  const own = { files: NO_LARGE_FILES, host: "host-a" as NodeId, neighbours, isTaken: () => false };
   folder = await openFolder({ access, clock: systemClock, published, data, left, health, log, ...own });
 }
 

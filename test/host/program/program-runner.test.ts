@@ -162,7 +162,7 @@ function startWith(program: string, more: Partial<ProgramRunnerOptions>): Progra
     start: "takeover",
     parkMs: 600_000,
     isAlone: async () => true,
-    isShared: () => false,
+    otherFolders: () => [],
     clock: systemClock,
     log: { info, warn, error: () => undefined },
     ...more,

@@ -55,7 +55,7 @@ beforeEach(async () => {
     start: "takeover",
     parkMs: 30_000,
     isAlone: async () => true,
-    isShared: () => false,
+    otherFolders: () => [],
     clock,
     log,
   });
