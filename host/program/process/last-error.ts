@@ -3,6 +3,9 @@
 /** As Node.js, Python, Java, PHP, Ruby, Go and npm write it. */
 const ERROR_LINE =
   /^(?:Uncaught |PHP )?[\w.:]*(?:Error|Exception|Fatal error|Parse error)\b.*:|^\S+:\d+:in .+Error\)|^panic: |^npm (?:error|ERR!) (?:Missing script|enoent Could not|could not determine)/;
+/** As php-fpm and nginx write it. The last two errors of php-fpm only follow from the first. */
+const SERVER_ERROR =
+  /^\[[\w :-]+\] (?:ERROR|ALERT): (?!failed to (?:post process|load configuration)|FPM initialization)|^nginx: \[emerg\] /;
 /** Python names the outermost call first, so the last line counts. Node.js writes such a line above the error. */
 const ABOVE = [/^\s*File "(\/[^"]+)", line (\d+)/, /^(?:file:\/\/)?(\/[^\s:]+):(\d+)$/];
 /** Node.js and Go write the innermost call first, so the first line counts. */
@@ -25,7 +28,7 @@ export class LastError {
 
   /** Returns whether the line begins an error. Further lines often say less, such as `Node.js v24.15.0`. */
   read(line: string): boolean {
-    const begins = ERROR_LINE.test(line);
+    const begins = ERROR_LINE.test(line) || SERVER_ERROR.test(line);
     if (begins) [this.#lines, this.#isOpen, this.#place, this.#above] = [[line], true, this.#above, null];
     else if (this.#isOpen && !AFTER.test(line)) this.#lines.push(line.trim());
     else this.#isOpen = false;

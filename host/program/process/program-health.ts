@@ -34,6 +34,8 @@ export const NOTICE_MS = 24 * 60 * 60_000;
 const INTERRUPTED_MS = 1000;
 /** Some requests that may write only search. */
 const SUSPICIOUS = 20;
+/** What nginx says of the requests of this host would hide why its backend is not there. */
+const OF_PROBE = /while connecting to upstream.*request: "(?:GET \/favicon\.ico|HEAD \/) /;
 /** A record of less is in the journal after some seconds. */
 const LARGE_BYTES = 16 * 1024 * 1024;
 const STEP_BYTES = 8 * 1024 * 1024;
@@ -216,10 +218,11 @@ export class ProgramHealth {
   };
 
   readonly onLine = (line: string): void => {
+    this.#options.log.info({ program: true }, line);
+    if (OF_PROBE.test(line)) return;
     this.#lastLine = stripVTControlCharacters(line);
     this.#outputMs = this.#options.clock.monotonicMs();
     if (this.#error.read(line)) this.#errorMs = this.#options.clock.monotonicMs();
-    this.#options.log.info({ program: true }, line);
     const problem = problemOfLine(line);
     if (problem !== null) this.found(problem, LINE_MS);
   };

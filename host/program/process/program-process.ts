@@ -6,9 +6,11 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { sleep, type Clock } from "../../../shared/clock.ts";
+import { deadline } from "../../../shared/deadline.ts";
 import { sha256 } from "../../../shared/hash.ts";
 import { linesIn, namesIn } from "../../../shared/local-files.ts";
 import { askProgram, QUESTION } from "./ask-program.ts";
+import { openOutputPipe, type OutputPipe } from "./output-pipe.ts";
 import { ProgramBackends } from "./program-backends.ts";
 import { fixedPlaceOf } from "./program-listeners.ts";
 import { processesBelow } from "./program-problem.ts";
@@ -33,6 +35,7 @@ export interface ProgramOptions {
 const KILLED = 128 + 9;
 const KILLED_MEANING = ": something killed it, perhaps the system because memory ran out";
 const LOOK_MS = 10;
+const OUTPUT_MS = 1000;
 const ANSWER_MS = 10_000;
 const MAX_LINE_LETTERS = 2000;
 
@@ -40,7 +43,7 @@ const MAX_LINE_LETTERS = 2000;
  * php-fpm and other daemons leave their parent and their session, and overwrite their environment. But they keep their limits. Linux
  * ignores that for the resident set, so a huge one marks all processes of a program.
  */
-const WITH_LIMIT = `ulimit -S -m "$1" 2>/dev/null; exec sh -c "$2"`;
+const WITH_LIMIT = `ulimit -S -m "$1" 2>/dev/null; if [ -p "$2" ]; then exec >"$2" 2>"$2"; fi; exec sh -c "$3"`;
 const limitKibOf = (run: string): number => 2 ** 40 + Number.parseInt(sha256(run).slice(0, 10), 16);
 /** Lists the processes whose environment has the line `$1`, or whose limit is `$3` bytes. */
 const MARKED = `{ grep -lsxzF "$1" /proc/[0-9]*/environ; grep -ls "^Max resident set  *$3 " /proc/[0-9]*/limits; } | cut -d/ -f3`;
@@ -68,13 +71,14 @@ export class ProgramProcess {
   readonly #options: ProgramOptions;
   readonly #watcher: ChildProcess;
   readonly #watcherEnded: Promise<unknown>;
+  readonly #outputEnded: Promise<unknown>;
   #isForeign = false;
 
   static async start(options: ProgramOptions): Promise<ProgramProcess> {
-    return new ProgramProcess(options, await freePort());
+    return new ProgramProcess(options, await freePort(), await openOutputPipe());
   }
 
-  private constructor(options: ProgramOptions, port: number) {
+  private constructor(options: ProgramOptions, port: number, pipe: OutputPipe) {
     this.#options = options;
     this.port = port;
     this.backends = new ProgramBackends(this, options.clock);
@@ -87,18 +91,20 @@ export class ProgramProcess {
     const watcher = ["-c", END_WITH_HOST, "sh", `HOTSPARE_RUN=${run}`, options.endNote ?? "", String(limitKib * 1024)];
     this.#watcher = spawn("sh", watcher, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
     this.#watcherEnded = once(this.#watcher, "exit").catch(() => undefined);
-    const child = spawn("sh", ["-c", WITH_LIMIT, "sh", String(limitKib), command], {
+    const child = spawn("sh", ["-c", WITH_LIMIT, "sh", String(limitKib), pipe.path, command], {
       env,
       detached: true,
       stdio: ["ignore", "pipe", "pipe"],
     });
     this.pid = child.pid ?? 0;
     this.#watcher.stdin?.on("error", () => undefined).write(`${child.pid}\n`);
-    for (const stream of [child.stdout, child.stderr]) this.#readLines(stream);
+    for (const stream of [child.stdout, child.stderr, pipe.output]) this.#readLines(stream);
     this.ended = new Promise((resolve) => {
       child.on("error", (error) => resolve(`the program cannot start: ${error.message}`));
       child.on("exit", (code, signal) => resolve(endText(code, signal, command)));
     });
+    this.#outputEnded = once(pipe.output, "close").catch(() => undefined);
+    void this.ended.then(pipe.close);
   }
 
   /** Resolves when it answers requests. @throws {Error} if it ends before, also by `stop` */
@@ -143,6 +149,10 @@ export class ProgramProcess {
   async stop(): Promise<void> {
     this.#watcher.stdin?.end();
     await Promise.all([this.ended, this.#watcherEnded]);
+    // Its last lines say why it has ended. A process of another user may keep the pipe open.
+    const late = Promise.withResolvers<void>();
+    const cancel = deadline(this.#options.clock, OUTPUT_MS, late.resolve);
+    await Promise.race([this.#outputEnded, late.promise]).finally(cancel);
   }
 
   #readLines(stream: NodeJS.ReadableStream | null): void {

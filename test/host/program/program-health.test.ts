@@ -206,3 +206,16 @@ test("a server that ends silently is not blamed on an old error, or on that of a
   health.ended("it ended");
   expect(health.problem).toBe("it ended");
 });
+
+test.each([
+  ["[28-Dec-2026 13:10:02] ERROR: failed to open error_log", "[28-Dec-2026 13:10:02] ERROR: FPM initialization failed"],
+  [
+    "start.sh: uvicorn: not found",
+    '2026/12/28 [crit] connect() failed while connecting to upstream, request: "HEAD / HTTP/1.1"',
+  ],
+])("the host quotes %s, and not what follows from it", (cause, effect) => {
+  health.started();
+  for (const line of [cause, effect]) health.onLine(line);
+  health.ended("the program ended with exit code 1");
+  expect(health.report.output).toBe(cause);
+});

@@ -54,3 +54,13 @@ test.runIf(process.platform === "linux")(
     expect(lives()).toBe(false);
   },
 );
+
+test("a program can open its output by name, and the host has its last line when it has stopped", async () => {
+  const lines: string[] = [];
+  const run = { data: "", run: `output-${process.pid}`, env: {}, unsetEnv: [], clock: systemClock };
+  const command = "echo one > /dev/stdout && echo two > /dev/stderr && exit 3";
+  const program = await ProgramProcess.start({ ...run, command, onLine: (line) => void lines.push(line) });
+  expect(await program.ended).toContain("exit code 3");
+  await program.stop();
+  expect(lines.toSorted()).toEqual(["one", "two"]);
+});
