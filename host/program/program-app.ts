@@ -158,7 +158,7 @@ class ProgramAnswers {
     const { response } = begun;
     let { body } = begun;
     const status = response.statusCode ?? 502;
-    if (await ends(status)) throw new Unanswered();
+    if (await ends({ status, mayWrite: false })) throw new Unanswered();
     const headers = answerHeaders(response.headers, port);
     for (;;) {
       // Otherwise it may have read a mixture of two databases, or written to a file of which no mark knows.
@@ -240,7 +240,7 @@ class ProgramAnswers {
         const isPart = request.body instanceof IncomingMessage && !request.body.readableEnded;
         return { ...brokenOff(keepMs), isStored: !isPart };
       });
-      if (await ends(answer.status)) throw new Unanswered();
+      if (await ends({ status: answer.status, mayWrite: true })) throw new Unanswered();
       await scan();
       const hasWritten = await gate.answer(writer, { ...answer, request: lineOf(request.raw) });
       if (answer.status < 400) noted(hasWritten);

@@ -11,8 +11,8 @@ import type { StoredAnswer } from "./tables/stored-answers.ts";
 export interface RunningProgram extends FolderScanner {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
-  /** Whether the program ends. A broken connection may be the first sign of that, or the `status` of a web server in front. */
-  readonly ends: (status?: number) => Promise<boolean>;
+  /** Whether the program ends. A broken connection may be the first sign of that, or the `answer` of a web server in front, so pass each one. */
+  readonly ends: (answer?: { readonly status: number; readonly mayWrite: boolean }) => Promise<boolean>;
   /** Notes the answer to a request that may write: whether the data of the program has changed meanwhile. */
   readonly noted: (hasWritten: boolean) => void;
   readonly misplaced: Pick<MisplacedData, "begins" | "find">;
@@ -49,8 +49,11 @@ export function endsOf(
     await ended;
     return true;
   };
-  return async (status) => {
-    if (status !== undefined) return await endsFor(backends.judge(status, health));
+  return async (answer) => {
+    if (answer !== undefined) {
+      health.heard(answer.status, answer.mayWrite);
+      return await endsFor(backends.judge(answer.status, health));
+    }
     if (await Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)])) return true;
     return await endsFor((await connectionError(port)) === "ECONNREFUSED" ? DEAF : backends.loss);
   };

@@ -7,9 +7,9 @@ import type { Clock } from "../../../shared/clock.ts";
 
 /**
  * `none`: it takes no connection, or says that it is not ready. `foreign`: it closes the connection, or speaks no HTTP. `busy`: the
- * workers behind its web server have taken the request, and say nothing.
+ * workers behind its web server have taken the request, and say nothing. `runtime`: only its runtime has answered, and not its own code.
  */
-export type ProgramAnswer = "ready" | "none" | "foreign" | "silent" | "busy";
+export type ProgramAnswer = "ready" | "none" | "foreign" | "silent" | "busy" | "runtime";
 
 export interface AskOptions {
   readonly port: number;
@@ -23,6 +23,7 @@ const ICON = { method: "GET", path: "/favicon.ico" };
 export const QUESTION = `${ICON.method} ${ICON.path}`;
 /** Node.js and Go refuse this by themselves, so also a program answers that ignores paths which it does not know. */
 const UNEXPECTED = { ...ICON, headers: { expect: "hotspare" } };
+const EXPECTATION_FAILED = 417;
 const UNEXPECTED_MS = 1000;
 /** These look for the icon by themselves, and say only for a page whether the workers behind them run. */
 export const IN_FRONT = /^(?:nginx|openresty|apache2?|httpd|caddy|lighttpd)\b/i;
@@ -37,7 +38,7 @@ export async function askProgram(options: AskOptions): Promise<ProgramAnswer> {
   try {
     const { answer, server } = await Promise.race([ask(ICON), late.promise]);
     cancel();
-    if (answer !== "ready" || !IN_FRONT.test(server)) return answer;
+    if ((answer !== "ready" && answer !== "runtime") || !IN_FRONT.test(server)) return answer;
     const page = await ask({ method: "HEAD", path: "/" });
     return page.answer === "silent" ? "busy" : page.answer;
   } finally {
@@ -55,7 +56,11 @@ function send(asked: RequestOptions, { port, limitMs, onAsked }: AskOptions): Pr
     const end = (answer: ProgramAnswer, server = ""): void => resolve({ answer, server });
     const sent = request({ ...asked, host: "127.0.0.1", port, timeout: limitMs, agent: false }, (response) => {
       response.on("error", () => undefined).resume();
-      end(NOT_READY.has(response.statusCode ?? 502) ? "none" : "ready", String(response.headers["server"]));
+      const { statusCode: status = 502 } = response;
+      end(
+        NOT_READY.has(status) ? "none" : status === EXPECTATION_FAILED ? "runtime" : "ready",
+        String(response.headers["server"]),
+      );
     });
     sent.on("socket", (socket) => socket.once("connect", () => onAsked?.()));
     sent.on("timeout", () => end("silent"));

@@ -18,7 +18,7 @@ export interface DiagnoseOptions {
   };
   /** Requests that the program has not answered, the oldest first. */
   readonly requests: ReadonlySet<unknown>;
-  readonly health: Pick<ProgramHealth, "found" | "noticed">;
+  readonly health: Pick<ProgramHealth, "found" | "noticed" | "answers">;
   readonly clock: Clock;
 }
 
@@ -28,6 +28,8 @@ const TRANSACTION_LOOK_MS = 4000;
 const TRANSACTION_LOOKS = 3;
 /** The longest request of many is served within this time. */
 const SILENT_MS = 10_000;
+/** A program may ignore the path of the host, and work on a long request or two. */
+const MANY_REQUESTS = 3;
 /** For the host's own request. */
 const ANSWER_MS = 5000;
 
@@ -102,15 +104,16 @@ async function findSilence(
   { pool, program, requests, health, clock }: DiagnoseOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  let [oldest, sinceMs] = [undefined as unknown, 0];
+  let [oldest, sinceMs, answers] = [undefined as unknown, 0, 0];
   while (!signal.aborted) {
     await sleep(clock, LOOK_MS, signal).catch(() => undefined);
     const [first] = requests;
     const nowMs = clock.monotonicMs();
-    if (first !== oldest) [oldest, sinceMs] = [first, nowMs];
+    if (first !== oldest) [oldest, sinceMs, answers] = [first, nowMs, health.answers];
     if (first === undefined || nowMs - sinceMs < SILENT_MS || signal.aborted) continue;
     const answer = await askProgram({ port: program.port, limitMs: ANSWER_MS, clock });
-    if (answer !== "silent" && answer !== "busy") continue;
+    const isStuck = answer === "runtime" && requests.size >= MANY_REQUESTS && health.answers === answers;
+    if (answer !== "silent" && answer !== "busy" && !isStuck) continue;
     const seconds = Math.round((clock.monotonicMs() - sinceMs) / 1000);
     const problem = `${HANGS}: it runs, but has answered nobody for ${seconds - (seconds % 10)} s. Its requests wait. \`hotspare switchover --pool ${pool}\` lets it start on another host, which answers them`;
     health.found(problem, 2 * (LOOK_MS + ANSWER_MS));

@@ -34,6 +34,7 @@ export const NOTICE_MS = 24 * 60 * 60_000;
 const INTERRUPTED_MS = 1000;
 /** Some requests that may write only search. */
 const SUSPICIOUS = 20;
+const FAILS_WRITES = `the program has answered each of its last ${SUSPICIOUS} writing requests with an error of its own (5xx)`;
 /** What nginx says of the requests of this host would hide why its backend is not there. */
 const OF_PROBE = /while connecting to upstream.*request: "(?:GET \/favicon\.ico|HEAD \/) /;
 /** A record of less is in the journal after some seconds. */
@@ -62,6 +63,10 @@ export class ProgramHealth {
   #hadAnswered = false;
   /** Successful answers to requests that may write while its data has never changed; `null`: it has. */
   #idleWrites: number | null = 0;
+  /** How many requests of clients it has answered. */
+  answers = 0;
+  /** Requests that may write, and have failed one after the other. */
+  #failedWrites = 0;
   #stored: ProgramReport["stored"];
   #notice: { readonly text: string; readonly untilMs: number } | null = null;
   /** What people should know as soon as the pool has put its data back. */
@@ -153,7 +158,7 @@ export class ProgramHealth {
     this.#error.clear();
     [this.#outputMs, this.#errorMs] = [null, null];
     this.#stored = undefined;
-    this.#idleWrites = 0;
+    [this.#idleWrites, this.#failedWrites] = [0, 0];
   }
 
   /** Returns how long its start took. */
@@ -209,6 +214,17 @@ export class ProgramHealth {
     this.#state = "starts";
     this.#options.failures.ended(null);
     return INTERRUPTED_MS;
+  }
+
+  /** Call it with the status of each answer to a client. */
+  heard(status: number, mayWrite: boolean): void {
+    this.answers += 1;
+    if (!mayWrite) return;
+    // With 501 a server refuses a method that it does not know.
+    this.#failedWrites = status >= 500 && status !== 501 ? this.#failedWrites + 1 : 0;
+    if (this.#failedWrites >= SUSPICIOUS && [null, FAILS_WRITES].includes(this.problem))
+      this.found(FAILS_WRITES, LINE_MS);
+    else if (this.#found?.problem === FAILS_WRITES) this.#found = null;
   }
 
   readonly noted = (hasWritten: boolean): void => {

@@ -120,7 +120,8 @@ export class ProgramProcess {
       const asking = askProgram({ port, limitMs: ANSWER_MS, clock: this.#options.clock, onAsked });
       const answer = await Promise.race([asking, ended]);
       this.#isForeign = answer === "foreign";
-      if (answer === "ready" || answer === "busy") return await Promise.race([this.backends.ready(), ended]);
+      if (answer === "ready" || answer === "busy" || answer === "runtime")
+        return await Promise.race([this.backends.ready(), ended]);
       await sleep(this.#options.clock, LOOK_MS);
     }
   }

@@ -85,14 +85,19 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
 }
 
 function stillStarting(id: string, primary: string | null, why: string): Finding {
-  const advice = `see in the log of ${primary} what it waits for. If it makes progress, wait: another host would begin anew`;
+  const move = `hotspare switchover --pool ${id}`;
+  const advice = `it does not listen yet, or answers with 502, 503 or 504: see in the log of ${primary} what it waits for. If it makes progress, wait: another host would begin anew. Otherwise run ${move}`;
   const line = passingError(SUBJECT, `pool ${id} is not served: ${why}`, advice, { states: [trouble.program(id)] });
   const look = step(
     "See what it waits for.",
     `The log of ${primary} has its output. If it makes progress, wait.`,
     null,
   );
-  return { ...bad(`The program of ${id} does not answer yet.`, `Its requests wait. ${why}`, look), lines: [line] };
+  const other = step("Or let another host start it.", "That one begins anew.", move);
+  return {
+    ...bad(`The program of ${id} does not answer yet.`, `Its requests wait. ${why}`, look, other),
+    lines: [line],
+  };
 }
 
 /** The rest of an error's text is advice for the machine where it occurred. */

@@ -77,7 +77,7 @@ test.each([
     gate: { admit: async () => ({ isNamed: false }), flushed: async () => undefined },
     ready: async () => undefined,
     scanTouched: async () => undefined,
-    ends: async (status?: number) => status === undefined,
+    ends: async (answer?: object) => answer === undefined,
     misplaced: { begins: () => null },
     requests: new Set(),
   };

@@ -219,3 +219,15 @@ test.each([
   health.ended("the program ended with exit code 1");
   expect(health.report.output).toBe(cause);
 });
+
+test("a program that fails each write has a problem, also if it answers reads, until a write succeeds", () => {
+  health.answered();
+  for (let count = 0; count < 20; count += 1) {
+    expect(health.problem).toBeNull();
+    health.heard(500, true);
+    health.heard(200, false);
+  }
+  expect(health.problem).toContain("each of its last 20 writing requests");
+  health.heard(201, true);
+  expect(health.problem).toBeNull();
+});

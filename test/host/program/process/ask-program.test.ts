@@ -24,8 +24,8 @@ test("a server that counts visits of its page, and takes each other method for a
   expect([answer, writes]).toEqual(["ready", 0]);
 });
 
-test("a server that never answers a path that it does not know is ready", async () => {
-  expect(await ask(() => undefined, quickClock)).toBe("ready");
+test("the runtime answers for a server that ignores a path that it does not know", async () => {
+  expect(await ask(() => undefined, quickClock)).toBe("runtime");
 });
 
 test.each([

@@ -2,6 +2,8 @@
 import { spawn, type ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, onTestFinished, test } from "vitest";
@@ -28,7 +30,7 @@ test("a program that hangs is named with the cure, and one that works on a long 
   const program = { pid: server.pid ?? 0, port: Number(String(port)) };
   const folder = { path: mkdtempSync(join(tmpdir(), "hs-diagnose-")), hasDatabase: true, files: new Map() };
   onTestFinished(() => rmSync(folder.path, { recursive: true }));
-  const health = { found: (problem: string) => void found.push(problem), noticed: () => undefined };
+  const health = { found: (problem: string) => void found.push(problem), noticed: () => undefined, answers: 0 };
   const ended = diagnoseProgram(
     { pool: "notes", program, folder, requests: new Set(["long"]), health, clock },
     over.signal,
@@ -41,4 +43,17 @@ test("a program that hangs is named with the cure, and one that works on a long 
   expect(found[0]).toMatch(/^the program hangs: .* `hotspare switchover --pool notes` lets it start on another host/);
   over.abort();
   await ended;
+});
+
+test("a program hangs if its runtime takes many requests, and its code answers none", async () => {
+  const server = createServer(() => undefined).listen(0, "127.0.0.1");
+  onTestFinished(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  const program = { pid: 0, port: (server.address() as AddressInfo).port };
+  const folder = { path: import.meta.dirname, hasDatabase: false, files: new Map() };
+  const found = new AbortController();
+  const health = { found: (problem: string) => found.abort(problem), noticed: () => undefined, answers: 0 };
+  const requests = new Set([1, 2, 3]);
+  await diagnoseProgram({ pool: "notes", program, folder, requests, health, clock: quickClock }, found.signal);
+  expect(found.signal.reason).toMatch(/^the program hangs/);
 });
