@@ -37,6 +37,8 @@ const OF_CLUSTER: ReadonlySet<string> = new Set([OF_HOST, "cluster.json", "backu
 /** What a server writes for itself, and what the nodes of a cluster write beside its configuration. */
 export const WORTHLESS =
   /^hotspare\.yaml$|(?:~|\.(?:log|out|pid|lock|sock|tmp|temp|swp|pyc|map|tsbuildinfo|events)(?:\.\d+|\.old)?)$/i;
+/** People change these while requests are under way. */
+const CODE = /\.(?:[cm]?[jt]sx?|py|rb|go|sh)$/;
 const UPLOAD = /^(?:multipart\/form-data|image\/|audio\/|video\/|application\/(?:octet-stream|pdf|zip))/i;
 /** Looking for other files reads the working folder, so it happens at most so often. */
 const FILE_LOOK_MS = 1000;
@@ -108,6 +110,7 @@ export class MisplacedData {
       !file.startsWith(own) &&
       !WORTHLESS.test(basename(file)) &&
       !LOG.test(file) &&
+      !CODE.test(file) &&
       timeOf(file) >= beganMs &&
       mayWrite(file);
     const known = this.#named.size;

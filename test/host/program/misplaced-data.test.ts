@@ -172,3 +172,9 @@ test("a database with the name of the pool's is found, too, if the server opens 
   const ask = await start("", `${open("db/shop.db")} ${WRITE} db.close();`);
   expect(await ask(true)).toContain(`keeps its data in ${join(root, "db/shop.db")}`);
 });
+
+test("code that changes during a request is not ascribed to the server", async () => {
+  const ask = await start("", `require("node:fs").writeFileSync("shop.py", "edited");`);
+  await ask(true);
+  expect(noticed).toEqual([]);
+});
