@@ -1,5 +1,5 @@
 /** An ordinary server, which knows nothing of Hotspare: notes in a SQLite database, and files beside it. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
@@ -15,6 +15,7 @@ createServer(async (request, response) => {
   const name = /^\/files\/([\w.-]+)$/.exec(request.url)?.[1];
   if (name !== undefined) {
     if (request.method === "PUT") writeFileSync(join(DATA, name), body);
+    if (!existsSync(join(DATA, name))) return response.writeHead(404).end();
     return response.end(readFileSync(join(DATA, name)));
   }
   if (request.method === "POST") db.prepare("insert into note values (?)").run(body);
