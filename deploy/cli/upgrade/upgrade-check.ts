@@ -4,6 +4,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { poolHeirs } from "./wanted-pools.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { RECORD_FORMATS } from "../../../shared/formats/journal/record-versions.ts";
+import { maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { PROTOCOL } from "../../../shared/wire/transport/protocol-range.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
@@ -48,10 +49,12 @@ async function run(file: Config, { json }: CheckOptions, context: CommandContext
   // Each step restarts the member of its machine, so the two others must vote.
   const missing = membersTrouble(members);
   const plan = { ...planned, inTheWay: [...planned.inTheWay, ...(missing === null ? [] : [missing])] };
+  const { decisions } = await withClient(config, context, (client) => client.snapshot());
+  const inMaintenance = maintenanceAt(decisions, context.clock.wallMs()) !== null;
   context.print(
     json
       ? JSON.stringify({ own, formats: FORMATS, nodes, members, ...plan })
-      : upgradeText({ own, nodes, members, plan }, context),
+      : upgradeText({ own, nodes, members, plan, inMaintenance }, context),
   );
   if (plan.inTheWay.length > 0) throw new HotspareError("HS_UPGRADE_WAITS", { reason: plan.inTheWay.join("; ") });
 }

@@ -13,6 +13,7 @@ export interface UpgradeShown {
   readonly nodes: readonly NodeVersions[];
   readonly members: readonly MemberState[];
   readonly plan: UpgradePlan;
+  readonly inMaintenance?: boolean;
 }
 
 export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours: boolean }): string {
@@ -24,7 +25,7 @@ export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours
     nodeTable(shown),
     poolTable(shown),
     formatTable(),
-    ...(plan.steps.length === 0 && obstacles.length > 0 ? [] : [stepLines(plan.steps, shown.nodes)]),
+    ...(plan.steps.length === 0 && obstacles.length > 0 ? [] : [stepLines(plan.steps, shown)]),
     ...(obstacles.length === 0 ? [] : [["obstacles:", ...obstacles].join("\n")]),
   ].join("\n\n");
 }
@@ -88,9 +89,9 @@ const formatTable = (): string =>
     FORMATS.map(({ name, reads, raised }) => [name, rangeOf(reads), raised]),
   );
 
-function stepLines(steps: readonly UpgradeStep[], nodes: readonly NodeVersions[]): string {
+function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   if (steps.length === 0) return "there is nothing left to do";
-  const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, nodes)}`);
+  const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
   const hasHosts = steps.some((step) => step.type === "update" && step.kind === "host");
   return [
     "one after the other, each when the previous one is healthy again:",
@@ -102,14 +103,17 @@ function stepLines(steps: readonly UpgradeStep[], nodes: readonly NodeVersions[]
 /** A host loads the files of its threads only when it needs them. */
 const SHARED_FILES = "stop a host before you replace its files, also if you replace them for a proxy";
 
-function stepText(step: UpgradeStep, nodes: readonly NodeVersions[]): string {
+function stepText(step: UpgradeStep, { nodes, inMaintenance = false }: UpgradeShown): string {
   switch (step.type) {
     case "update": {
       // Version 0.1.0 cannot hand its clients to a new process.
       if (step.kind === "proxy" && nodes.some(({ id, program }) => id === step.node && program !== "0.1.0"))
         return `${step.node}: replace its program, then run systemctl reload hotspare-proxy@${step.node}, or send it SIGUSR2. In a container, restart it`;
+      const start = `then start the new program: hotspare ${step.kind} --id ${step.node}`;
+      if (inMaintenance && step.serves.length > 0)
+        return `${step.node}: during the maintenance it hands nothing over as it stops, so first run hotspare switchover --pool for ${step.serves.join(", ")}. Stop it with SIGTERM, ${start}`;
       const handsOver = step.serves.length === 0 ? "" : ` (hands over ${step.serves.join(", ")} as it stops)`;
-      return `${step.node}: stop it with SIGTERM${handsOver}, then start the new program: hotspare ${step.kind} --id ${step.node}`;
+      return `${step.node}: stop it with SIGTERM${handsOver}, ${start}`;
     }
     case "member":
       return `${step.node}: restart its member of the vault with the new program: hotspare member --id ${step.node}`;

@@ -254,3 +254,12 @@ test.each([
   const nodes = [primary("host-a"), host("host-b", {}), proxy("proxy-1", { program })];
   expect(upgradeText({ own: OWN, nodes, members: [], plan: plan(...nodes) }, { colours: false })).toContain(advice);
 });
+
+test("the step for a primary during a maintenance begins with a switchover", () => {
+  const nodes = [primary("host-a", OLD), host("host-b", {})];
+  const text = upgradeText(
+    { own: OWN, nodes, members: [], plan: plan(...nodes), inMaintenance: true },
+    { colours: false },
+  );
+  expect(text).toMatch(/host-a: during the maintenance .* first run hotspare switchover/);
+});
