@@ -43,7 +43,7 @@ test("no request fails while a version that does not start is switched in and ou
   expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
 });
 
-test("a switchover to a bad version during a maintenance gives the pool back, and status says why a failover does not", async () => {
+test("a switchover to a bad version during a maintenance gives the pool back, and other commands name the way back", async () => {
   const pools = `pools: [{ id: main, run: "test $MACHINE != host-b && exec node ${SERVER}", data: ./notes, preferred: [host-a] }]`;
   const placement = { ...ON_LOOPBACK, environment: (id: string) => ({ MACHINE: id }) };
   nodes = await Nodes.make({ hosts: 2, proxies: 1, extra: pools, placement });
@@ -59,4 +59,10 @@ test("a switchover to a bad version during a maintenance gives the pool back, an
   await expect(nodes.command("failover", "--yes")).rejects.toThrow("its program did not answer");
   await until(async () => (await nodes.output("status")).includes("During the maintenance no other host tries it"));
   await nodes.command("switchover", "--pool", "main");
+  await expect(nodes.command("node", "offline", "host-a")).rejects.toThrow(
+    /with 69.*exit code 1.*Do not stop host-a yet/s,
+  );
+  await nodes.command("node", "online", "host-a");
+  await nodes.command("failover", "--pool", "main", "--to", "host-a", "--yes");
+  expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
 });

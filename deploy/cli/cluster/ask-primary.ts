@@ -39,7 +39,8 @@ export async function askPrimary<T>(
     }
 }
 
-async function awaitPrimary(client: ClusterClient, pool: PoolId, first: ClusterSnapshot): Promise<ServingHost> {
+/** Waits for a takeover that is due. @throws {HotspareError} HS_POOL_UNSERVED, HS_UNREACHABLE. */
+export async function awaitPrimary(client: ClusterClient, pool: PoolId, first: ClusterSnapshot): Promise<ServingHost> {
   const { clock, config } = client;
   const untilMs = clock.monotonicMs() + config.takeover.timeoutMs;
   let snapshot = first;

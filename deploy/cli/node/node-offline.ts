@@ -3,7 +3,8 @@ import { floatingAddresses } from "../../../shared/config/floating-addresses.ts"
 import { HotspareError } from "../../../shared/errors.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { askMembers, membersTrouble } from "../vault-reader/ask-members.ts";
-import { decideNode, NODE, onNode } from "./node-operation.ts";
+import { awaitMoved } from "./await-moved.ts";
+import { decideNode, NODE, onNode, PATIENCE_MS } from "./node-operation.ts";
 import { neededReason } from "./remaining-capacity.ts";
 import type { NodeSnapshot } from "./target-node.ts";
 
@@ -11,9 +12,6 @@ interface OfflineOptions {
   readonly last?: boolean;
   readonly wait: boolean;
 }
-
-/** A handover that takes longer waits for something that the operator should know. */
-const PATIENCE_MS = 5000;
 
 export const nodeOffline: CommandOperation<OfflineOptions> = {
   title: "Take a node offline",
@@ -87,7 +85,8 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     const rest = isSilent ? "; it does not answer, and will not take part when it starts" : "";
     const mayHold = state.kind === "proxy" && floatingAddresses(client.config).length > 0;
     const hint = mayHold ? "; stop it only when hotspare status shows no floating address at it" : "";
-    return outcome(state.state, `${id} is offline${rest}${hint}`);
+    const trouble = options.last ? null : await awaitMoved(client, id, look.snapshot);
+    return { ...outcome(state.state, `${id} is offline${rest}${hint}`), ...(trouble !== null && { trouble }) };
   },
 };
 

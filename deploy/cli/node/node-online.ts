@@ -1,7 +1,8 @@
 /** `hotspare node online`: brings an offline node back, and waits until a host has caught up. */
 import type { CommandOperation } from "../cluster/operation.ts";
 import { catchUpStatus } from "./catch-up.ts";
-import { decideNode, NODE, onNode } from "./node-operation.ts";
+import { decideNode, NODE, onNode, PATIENCE_MS } from "./node-operation.ts";
+import type { NodeSnapshot } from "./target-node.ts";
 
 export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
   title: "Bring a node back online",
@@ -30,11 +31,16 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
     const isSilent = look.snapshot.hosts.some(({ host, report }) => host.id === id && report === null);
     if (isSilent) return outcome("down", `${id} may take part again, but does not answer. Start it`);
     if (!options.wait || look.state.kind === "proxy") return outcome("in transition", `${id} is coming back`);
-    const { state } = await node.waitUntil(
-      ({ snapshot }) => catchUpStatus(client.config, id, snapshot) === null,
-      `${id} is coming back`,
-      context,
-    );
+    let tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
+    const hasCaughtUp = ({ snapshot }: NodeSnapshot): boolean => {
+      const lack = catchUpStatus(client.config, id, snapshot);
+      if (lack !== null && context.clock.monotonicMs() >= tellAtMs) {
+        tellAtMs = Number.POSITIVE_INFINITY;
+        context.warn(`${id} is online, but cannot take over yet: ${lack}`);
+      }
+      return lack === null;
+    };
+    const { state } = await node.waitUntil(hasCaughtUp, `${id} is coming back`, context);
     return outcome(state.state, `${id} is back as ${state.role}, and has caught up`);
   },
 };

@@ -5,6 +5,9 @@ import { TargetNode, type NodeSnapshot } from "./target-node.ts";
 
 export const NODE: Field = { name: "node", label: "Name of the host or proxy", example: "host-b", needed: true };
 
+/** A change that takes longer waits for something that the operator should know. */
+export const PATIENCE_MS = 5000;
+
 export interface NodeOrder<Options = object> extends Order<Options> {
   readonly node: TargetNode;
   /** Its state before the decision. */
