@@ -259,7 +259,7 @@ export class Handover {
       return serving;
     const now =
       serving === null
-        ? "No host serves it yet: the proxies wait for this one, or choose another"
+        ? "No host has served it in time. Except during a maintenance, the proxies wait for this one, or choose another"
         : `${serving.owner} serves it now`;
     const reason = `it was released, but not taken over as planned: ${[...new Set(failures)].join("; ")}. ${now}`;
     throw new HotspareError("HS_HANDOVER_REFUSED", { pool: pool.id, reason });
