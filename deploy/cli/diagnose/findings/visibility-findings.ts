@@ -56,10 +56,11 @@ function withoutVault(away: readonly Responding[], isEach: boolean, facts: Docto
   const names = away.map(({ host }) => host.id).join(", ");
   const [reason, command] = away.flatMap(({ report }) => report.probe.reason ?? [])[0]?.split(CURE) ?? [];
   const text = `${names} cannot write to the vault${reason === undefined ? "" : `: ${reason}`}`;
-  const cure =
-    command === undefined
-      ? vaultCure(facts, "check the share, and whether it is mounted on their machines")
-      : `run ${command}`;
+  const ofShare =
+    reason?.includes("The vault is full") === true
+      ? "free space and inodes on the disk of the vault, but delete nothing in its folder"
+      : "check the share, and whether it is mounted on their machines";
+  const cure = command === undefined ? vaultCure(facts, ofShare) : `run ${command}`;
   const advice = `${cure}; they go on by themselves then`;
   return underOne(passingError(SUBJECT, text, advice, isEach ? { states: [trouble.vault] } : {}), findings);
 }
