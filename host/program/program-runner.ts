@@ -29,7 +29,7 @@ import { MANY_FAILURES, nextHosts, ProgramFailures, type NextHosts } from "./pro
 import { ProgramHealth } from "./process/program-health.ts";
 import { diagnoseProgram } from "./process/diagnose-program.ts";
 import { MisplacedData } from "./process/misplaced-data.ts";
-import { usesDeleted, writesTo } from "./process/program-problem.ts";
+import { problemOfCommand, usesDeleted, writesTo } from "./process/program-problem.ts";
 import { endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
 import type { ProgramProcess } from "./process/program-process.ts";
 import { awaited, endsOf, type RunningProgram } from "./running-program.ts";
@@ -146,7 +146,8 @@ export class ProgramRunner implements PrimaryTask {
   }
 
   get problem(): string | null {
-    return this.#awaited === null ? ((this.#early ?? this.#loaded)?.problem ?? null) : this.#health.problem;
+    if (this.#awaited !== null) return this.#health.problem;
+    return (this.#early ?? this.#loaded)?.problem ?? problemOfCommand(this.#options.command);
   }
 
   /** A standby without the data would start the program, fail, and give the pool up again. */

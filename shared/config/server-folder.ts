@@ -34,3 +34,6 @@ export function placedCommand(run: string, file: string): PlacedCommand | null {
   const [, folder, rest] = ABSOLUTE.exec(run) ?? [];
   return folder === undefined || rest === undefined ? null : { command: rest, folder: folder.replaceAll(`'\\''`, "'") };
 }
+
+/** Returns the absolute folder of the `cd` with which `run` begins; `null`: there is none, or only a shell could tell. */
+export const firstFolderOf = (run: string): string | null => /^cd (["']?)(\/[\w./-]+)\1 *&&/.exec(run)?.[2] ?? null;

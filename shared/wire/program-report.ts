@@ -76,6 +76,9 @@ export const UNUSABLE_FOLDER = "it cannot write to the folder of the program,";
 /** How a standby begins to say it. The program starts at the takeover instead. */
 export const NOT_IN_ADVANCE = "the program cannot start in advance beside other hosts of this machine";
 
+/** How a standby begins to say it. */
+export const NOT_INSTALLED = "the program could not start here after a takeover";
+
 export const KEEPS_NOTHING =
   "the program writes nothing to its data folder: what it keeps elsewhere is gone after a takeover. Let it use $DATA";
 

@@ -5,6 +5,8 @@
 import { closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
 import { listenersOf } from "./program-listeners.ts";
+import { firstFolderOf } from "../../../shared/config/server-folder.ts";
+import { NOT_INSTALLED } from "../../../shared/wire/program-report.ts";
 import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
 
 /** What SQLite keeps beside a database. While a host has one open, its index (`-shm`) is there. */
@@ -33,6 +35,12 @@ export function problemOfPort({ pid, port, isForeign }: AskedProgram): string | 
   if (found.length === 0 || found.includes(port)) return null;
   const ports = [...new Set(found)].join(" and ");
   return `the program listens on port ${ports}, not on $PORT (${port}). Unless it is still starting, let it read PORT, or add $PORT to its command`;
+}
+
+/** For a standby, which would learn only at a takeover that nobody has copied the program to its machine. */
+export function problemOfCommand(command: string): string | null {
+  const folder = firstFolderOf(command);
+  return folder === null || existsSync(folder) ? null : `${NOT_INSTALLED}: this host finds no folder ${folder}`;
 }
 
 /** For databases outside of `data`, which stay behind at a takeover. `hasDatabase`: there is one in `data`, too. */

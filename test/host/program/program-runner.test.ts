@@ -986,3 +986,11 @@ describe.runIf(process.platform === "linux")("a file that the server is still wr
     expect([lengths(), waits]).toEqual([[1, 2, 3], 0]);
   });
 });
+
+test("a standby says that the folder of its command is missing, until somebody has copied the program", () => {
+  const code = join(root, "shop");
+  runner = startWith(COUNTER, { command: `cd ${code} && node server.js` });
+  expect(runner.problem).toContain(`finds no folder ${code}`);
+  mkdirSync(code);
+  expect(runner.problem).toBeNull();
+});

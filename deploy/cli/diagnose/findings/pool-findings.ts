@@ -6,6 +6,7 @@ import {
   failureText,
   longStart,
   NOT_IN_ADVANCE,
+  NOT_INSTALLED,
   programRemarks,
   slowStart,
 } from "../../../../shared/wire/program-report.ts";
@@ -51,6 +52,14 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
           SUBJECT,
           text,
           "remove start: early, or use a Unix socket with $PORT in its name. Until then the program starts at the takeover",
+        ),
+      ];
+    if (workerProblem.startsWith(NOT_INSTALLED))
+      return [
+        lastingError(
+          SUBJECT,
+          text,
+          `copy the program to the machine of ${host}, where the user of the host can read it`,
         ),
       ];
     // A worker calls the primary, which rejects a message of another time.
