@@ -174,6 +174,7 @@ test("a database with the name of the pool's is found, too, if the server opens 
 });
 
 test("code that changes during a request is not ascribed to the server", async () => {
+  writeFileSync(join(root, "cluster/data/host-a/lock.db"), "");
   const ask = await start("", `require("node:fs").writeFileSync("shop.py", "edited");`);
   await ask(true);
   expect(noticed).toEqual([]);
