@@ -12,6 +12,7 @@ import { missingCollation } from "../../../host/store/sqlite/sqlite-errors.ts";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 import { commandLine } from "../terminal/command-line.ts";
+import { withSingleQuotes } from "./single-quotes.ts";
 
 export interface SourceColumn {
   readonly name: string;
@@ -44,6 +45,7 @@ export class SourceFile {
   readonly database: DatabaseSync;
   /** What people should know if the file is a plain copy; `null`: such a copy would be complete. */
   readonly caution: string | null;
+  #definitions: readonly Definition[] | null = null;
   readonly #stamp: string;
 
   /** @throws {HotspareError} HS_IMPORT_REFUSED if it is not a database, or is being changed. */
@@ -80,6 +82,10 @@ export class SourceFile {
 
   /** Returns all definitions, tables first, so that each follows those that it needs. */
   definitions(): readonly Definition[] {
+    return (this.#definitions ??= withSingleQuotes(this.#readDefinitions()));
+  }
+
+  #readDefinitions(): readonly Definition[] {
     return this.database
       .prepare(
         `select type, name, tbl_name as "table", sql from sqlite_schema where sql is not null and name not glob 'sqlite_*'
