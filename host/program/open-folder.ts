@@ -76,6 +76,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
       published.follow(db, Number.POSITIVE_INFINITY) ? versionOf(db) : null,
     );
   await followInParts(options, () => true);
+  requireOwn(options);
   await endProgramsOn(data);
   let version = await follow();
   for (; version === null; version = await follow()) await published.fetch();
@@ -107,7 +108,7 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
     }
   }
   if (version > 0) beforeReplacing(data, options.log);
-  if (options.isTaken()) throw new HotspareError("HS_NOT_PRIMARY", { pool: access.id });
+  requireOwn(options);
   left.enter();
   if (version > 0) {
     const isForeign = !published.isOwn(data) && !neighbours.haveServed;
@@ -122,6 +123,10 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   else published.own(data);
   published.holds(data);
   return new ProgramFolder(data, version > 0);
+}
+
+function requireOwn({ access, isTaken }: OpenFolderOptions): void {
+  if (isTaken()) throw new HotspareError("HS_NOT_PRIMARY", { pool: access.id });
 }
 
 /** A folder of the pool that is back counts as old until somebody changes a file in it: a mere query touches the folder. */

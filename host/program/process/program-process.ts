@@ -47,19 +47,28 @@ const WITH_LIMIT = `ulimit -S -m "$1" 2>/dev/null; if [ -p "$2" ]; then exec >"$
 const limitKibOf = (run: string): number => 2 ** 40 + Number.parseInt(sha256(run).slice(0, 10), 16);
 /** Lists the processes whose environment has the line `$1`, or whose limit is `$3` bytes. */
 const MARKED = `{ grep -lsxzF "$1" /proc/[0-9]*/environ; grep -ls "^Max resident set  *$3 " /proc/[0-9]*/limits; } | cut -d/ -f3`;
+/** Waits for the end of the processes `$all`. */
+const AWAIT_ALL = `runs() { grep -qsE '^(State:.[^ZX]|Threads:.([2-9]|1[0-9]))' /proc/$1/status; }
+  looks=200; for one in $all; do while [ $looks -gt 0 ] && runs "$one"; do looks=$((looks - 1)); sleep 0.01; done; done`;
 /**
- * Gets the program's process, and waits for the end of its input, which ends with the host. Then it kills the group of the
+ * Gets the program's process, and waits for the end of its input, which ends with the host, or for SIGURG from the next
+ * primary of this machine. Then it kills the group of the
  * program, its tree of children, and what carries its mark: some children leave the group, and some their parent. Without
  * the process the host has died just when it started the program, which may take a moment to carry its mark. At last it waits,
  * at most 2 s, until all threads of the children have ended: SQLite removes a log only when no other process has it open. The
  * lists of threads and files in /proc do not show that: they can be empty while a thread still holds its locks.
  */
 const END_WITH_HOST = `tree() { echo "$1"; for child in $(cat /proc/$1/task/*/children 2>/dev/null); do tree "$child"; done; }
-  if read pid; then read end; all=$(tree "$pid"); kill -9 "-$pid" $all 2>/dev/null; else sleep 1; fi
-  marked=$(${MARKED}); all="$all $marked"; if [ -n "$marked" ]; then kill -9 $marked; kill -9 $(${MARKED}); fi 2>/dev/null
-  runs() { grep -qsE '^(State:.[^ZX]|Threads:.([2-9]|1[0-9]))' /proc/$1/status; }
-  looks=200; for one in $all; do while [ $looks -gt 0 ] && runs "$one"; do looks=$((looks - 1)); sleep 0.01; done; done
-  if [ -n "$2" ]; then echo ended > "$2"; fi`;
+  finish() {
+    trap '' URG
+    if [ -n "$pid" ]; then all=$(tree "$pid"); kill -9 "-$pid" $all 2>/dev/null; else sleep 1; fi
+    marked=$(${MARKED}); all="$all $marked"; if [ -n "$marked" ]; then kill -9 $marked; kill -9 $(${MARKED}); fi 2>/dev/null
+    ${AWAIT_ALL}
+    if [ -n "$2" ]; then echo ended > "$2"; fi
+    exit
+  }
+  if read pid; then trap 'finish "$@"' URG; read end; fi
+  finish "$@"`;
 
 export class ProgramProcess {
   readonly port: number;
@@ -89,7 +98,8 @@ export class ProgramProcess {
     // First, because the host may die at any time.
     const limitKib = limitKibOf(run);
     const watcher = ["-c", END_WITH_HOST, "sh", `HOTSPARE_RUN=${run}`, options.endNote ?? "", String(limitKib * 1024)];
-    this.#watcher = spawn("sh", watcher, { detached: true, stdio: ["pipe", "ignore", "ignore"] });
+    const watched = { PATH: process.env["PATH"], HOTSPARE_WATCHED_DATA: data, HOTSPARE_GATE: more["HOTSPARE_GATE"] };
+    this.#watcher = spawn("sh", watcher, { env: watched, detached: true, stdio: ["pipe", "ignore", "ignore"] });
     this.#watcherEnded = once(this.#watcher, "exit").catch(() => undefined);
     const child = spawn("sh", ["-c", WITH_LIMIT, "sh", String(limitKib), pipe.path, command], {
       env,
@@ -167,27 +177,33 @@ export class ProgramProcess {
   }
 }
 
-/** Kills the processes whose environment has the line `$1`, but spares programs that wait for a takeover (`start: loaded`), and have not touched their data. */
-const KILL_WORKING = `for environ in $(grep -lsxzF "$1" /proc/[0-9]*/environ); do
-  gate=$(tr '\\0' '\\n' < "$environ" 2>/dev/null | sed -n 's/^HOTSPARE_GATE=//p')
-  if [ -e "$gate" ] || [ ! -e "$gate.loading" ]; then kill -9 "$(echo "$environ" | cut -d/ -f3)" 2>/dev/null; fi
-done`;
+/**
+ * Lets the watchers of the programs on the folder `$1` end them: only those know the processes that have overwritten their environment, as
+ * nginx does. A watcher may be frozen with its host, so this also kills what it finds by itself. It spares programs that wait for a takeover
+ * (`start: loaded`), and have not touched their data.
+ */
+const KILL_WORKING = `working() {
+    for environ in $(grep -lsxzF "$1" /proc/[0-9]*/environ); do
+      gate=$(tr '\\0' '\\n' < "$environ" 2>/dev/null | sed -n 's/^HOTSPARE_GATE=//p')
+      if [ -e "$gate" ] || [ ! -e "$gate.loading" ]; then echo "$environ" | cut -d/ -f3; fi
+    done
+  }
+  all=$(working "HOTSPARE_WATCHED_DATA=$1"); kill -s URG $all
+  ${AWAIT_ALL}
+  kill -9 $(working "HOTSPARE_RUN_DATA=$1")`;
 
 /**
  * Ends programs that other hosts of this machine run on the same folder. A host that is paused cannot end its own, which
  * would go on to write.
  */
 export async function endProgramsOn(data: string): Promise<void> {
-  await once(spawn("sh", ["-c", KILL_WORKING, "sh", `HOTSPARE_RUN_DATA=${data}`], { stdio: "ignore" }), "exit");
+  await once(spawn("sh", ["-c", KILL_WORKING, "sh", data], { stdio: "ignore" }), "exit");
 }
 
 /** Whether a host of this machine runs a program on the folder. */
 export async function hasProgramOn(data: string): Promise<boolean> {
-  const find = `grep -qsxzF "$1" /proc/[0-9]*/environ`;
-  const [code] = (await once(
-    spawn("sh", ["-c", find, "sh", `HOTSPARE_RUN_DATA=${data}`], { stdio: "ignore" }),
-    "exit",
-  )) as [number | null];
+  const find = `grep -qsxzF -e "HOTSPARE_RUN_DATA=$1" -e "HOTSPARE_WATCHED_DATA=$1" /proc/[0-9]*/environ`;
+  const [code] = (await once(spawn("sh", ["-c", find, "sh", data], { stdio: "ignore" }), "exit")) as [number | null];
   return code === 0;
 }
 

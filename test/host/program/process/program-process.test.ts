@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { hasProgramOn, ProgramProcess } from "../../../../host/program/process/program-process.ts";
+import { endProgramsOn, hasProgramOn, ProgramProcess } from "../../../../host/program/process/program-process.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
 import { root } from "../../../source-code.ts";
@@ -64,3 +64,19 @@ test("a program can open its output by name, and the host has its last line when
   await program.stop();
   expect(lines.toSorted()).toEqual(["one", "two"]);
 });
+
+test.runIf(process.platform === "linux")(
+  "the next primary of a machine ends a program that has overwritten its environment, as nginx does",
+  async () => {
+    const data = `/hidden-${process.pid}`;
+    const lines: string[] = [];
+    const run = { data, run: data, env: {}, unsetEnv: [], clock: systemClock };
+    const command = "exec env -i /bin/sh -c 'echo runs; exec /bin/sleep 60'";
+    const program = await ProgramProcess.start({ ...run, command, onLine: (line) => void lines.push(line) });
+    onTestFinished(() => program.stop());
+    await until(() => lines.length > 0);
+    expect.soft(await hasProgramOn(data)).toBe(true);
+    await endProgramsOn(data);
+    expect(linesIn(`/proc/${program.pid}/status`).join()).not.toMatch(/State:.[^ZX]/);
+  },
+);
