@@ -55,6 +55,8 @@ export class JobRun {
   #isEnded = false;
   /** Names of the steps of this attempt that have not failed. */
   readonly #steps = new Set<string>();
+  /** Names of the steps that were called, and whose work has not begun. After the end of the job it never would. */
+  readonly #waiting = new Set<string>();
   /** Why this attempt may do nothing more; `null`: it may. */
   #over: string | null = null;
   /** Number of its steps that read or store their result now. */
@@ -165,6 +167,9 @@ export class JobRun {
 
   async #commitEnd(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
     this.#options.client.check?.(statements, callee);
+    const [waiting] = this.#waiting;
+    if (waiting !== undefined)
+      throw this.#wrong(`complete was called before step ${waiting} began. Write await before step`);
     this.#options.onEnding();
     const hasSteps = this.claim.hasSteps || this.#steps.size > 0;
     await this.#options.ends.end(this.claim, { statements, hasSteps });
@@ -188,8 +193,10 @@ export class JobRun {
   /** Returns the stored result also the first time, so that a job sees the same in each attempt. */
   async #stepOnce<Result>(title: string, work: () => Result | Promise<Result>): Promise<Result> {
     const { pool } = this.#options;
-    const [[known] = []] = await this.#store(() => pool.read("linearizable", step(this.claim, title)));
-    if (known === undefined)
+    this.#waiting.add(title);
+    const reading = this.#store(() => pool.read("linearizable", step(this.claim, title)));
+    const [[known] = []] = await reading.finally(() => this.#waiting.delete(title));
+    if (known === undefined || this.#over !== null)
       throw this.#wrong(`step ${title} was called, but ${this.#over ?? (this.#end === null ? LOST : COMPLETED)}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await work()) ?? null;

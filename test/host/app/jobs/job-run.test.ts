@@ -80,3 +80,15 @@ test("a step after complete says that complete comes last, and blames no other w
   });
   expect(String(end)).toContain("Call complete last");
 });
+
+test("complete after a step without await names that await, and does not end the job without the step", async () => {
+  const { run } = attempt(() => undefined);
+  const performed = run.perform({
+    run: ({ step, complete }) => {
+      void step("mail", () => 1);
+      return complete();
+    },
+  });
+  await expect(performed).rejects.toThrow("before step mail began. Write await before step");
+  expect(run.isEnded).toBe(false);
+});
