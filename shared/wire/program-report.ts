@@ -41,7 +41,8 @@ export const likelyStart = (primary: ProgramReport | null, host: string): Progra
  * Ranks hosts that could take a pool over: clients wait least where the program answers already, then where it starts. Equal
  * for pools whose program starts at the takeover, and for hosts of older versions, which do not say.
  */
-export function programRank(report: Reporting | null): number {
+export function programRank(report: Running | null): number {
+  if (isMissing(report)) return 3;
   const state = report?.program?.state;
   return state === "answers" ? 0 : state === "starts" ? 1 : 2;
 }
@@ -77,7 +78,9 @@ export const UNUSABLE_FOLDER = "it cannot write to the folder of the program,";
 export const NOT_IN_ADVANCE = "the program cannot start in advance beside other hosts of this machine";
 
 /** How a standby begins to say it. */
-export const NOT_INSTALLED = "the program could not start here after a takeover";
+export const NOT_INSTALLED = "the program is missing on this machine";
+
+export const isMissing = (report: Running | null): boolean => report?.workerProblem?.startsWith(NOT_INSTALLED) === true;
 
 export const KEEPS_NOTHING =
   "the program writes nothing to its data folder: what it keeps elsewhere is gone after a takeover. Let it use $DATA";

@@ -19,7 +19,7 @@ import {
   exportReason,
 } from "../../../shared/formats/revisions/decisions.ts";
 import { soleHostOf, soleHostText } from "../../../shared/formats/revisions/pool-decisions.ts";
-import { failureText, programRank, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { failureText, isMissing, programRank, type ProgramReport } from "../../../shared/wire/program-report.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { countVotes, type Voter } from "../../../proxy/core/failover/quorum.ts";
 import { candidates } from "../../../proxy/core/failover/candidates.ts";
@@ -226,7 +226,9 @@ function placeText(pool: PoolId, able: readonly HostHealth[], at: number, { conf
   if (lags[0] === true && lags[1] === false)
     return `it is behind: it has applied slot ${slot}, ${before.host} ${slotOf(before, pool)}`;
   if (programRank(entryOf(own, pool)) > programRank(entryOf(before, pool)))
-    return `its program would have to start, unlike that of ${before.host}`;
+    return isMissing(entryOf(own, pool))
+      ? "its program is missing there"
+      : `its program would have to start, unlike that of ${before.host}`;
   const { preferred, writtenPreferred } = homeRulesOf(config, pool);
   if (own !== undefined && placeIn(writtenPreferred, own.host) > placeIn(writtenPreferred, before.host))
     return `later than ${before.host} in preferred`;

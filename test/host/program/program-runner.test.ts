@@ -39,6 +39,7 @@ import { sha256 } from "../../../shared/hash.ts";
 import { alarmsOf } from "../../../shared/wire/stranded.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { quickClock } from "../../quick-clock.ts";
+import { programRank } from "../../../shared/wire/program-report.ts";
 import { until } from "../../until.ts";
 import { FakePoolAccess, fenceOf } from "../app/http/fake-pool-access.ts";
 import { NO_LARGE_FILES } from "./no-large-files.ts";
@@ -991,6 +992,7 @@ test("a standby says that the folder of its command is missing, until somebody h
   const code = join(root, "shop");
   runner = startWith(COUNTER, { command: `cd ${code} && node server.js` });
   expect(runner.problem).toContain(`finds no folder ${code}`);
+  expect(programRank({ workerProblem: runner.problem ?? "" })).toBeGreaterThan(programRank({}));
   mkdirSync(code);
   expect(runner.problem).toBeNull();
 });
