@@ -8,7 +8,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { sleep } from "../../shared/clock.ts";
 import { reasonOf } from "../../shared/errors.ts";
-import type { ProgramReport } from "../../shared/wire/program-report.ts";
+import { NOT_LOADED, type ProgramReport } from "../../shared/wire/program-report.ts";
+import { otherStepOf } from "./process/other-step.ts";
 import { ProgramHealth, type ProgramHealthOptions } from "./process/program-health.ts";
 import { usesFolder } from "./process/program-problem.ts";
 import { ProgramProcess, type ProgramOptions } from "./process/program-process.ts";
@@ -22,6 +23,7 @@ export type LoadedProgramOptions = Pick<
   Pick<ProgramOptions, "endNote">;
 
 const PRELOAD = fileURLToPath(new URL("./wait-for-takeover.cjs", import.meta.url));
+const MAX_LETTERS = 200;
 const LOOK_MS = 200;
 
 export class LoadedProgram {
@@ -29,12 +31,15 @@ export class LoadedProgram {
   readonly #health: ProgramHealth;
   readonly #over = new AbortController();
   readonly #ended: Promise<void>;
+  /** A step of the command that could not wait, so that nothing is loaded. */
+  readonly #otherStep: string | null;
   #running: { readonly process: ProgramProcess; readonly gate: string; readonly place: Server } | null = null;
 
   constructor(options: LoadedProgramOptions) {
     this.#options = options;
     this.#health = new ProgramHealth(options);
-    this.#ended = this.#keep();
+    this.#otherStep = otherStepOf(options.command);
+    this.#ended = this.#otherStep === null ? this.#keep() : Promise.resolve();
   }
 
   get report(): ProgramReport {
@@ -44,7 +49,9 @@ export class LoadedProgram {
   }
 
   get problem(): string | null {
-    return this.#health.problem;
+    return this.#otherStep === null
+      ? this.#health.problem
+      : `${NOT_LOADED}, and its command runs ${this.#otherStep.slice(0, MAX_LETTERS)}`;
   }
 
   async stop(): Promise<void> {

@@ -82,6 +82,8 @@ export const NOT_INSTALLED = "the program is missing on this machine";
 
 export const isMissing = (report: Running | null): boolean => report?.workerProblem?.startsWith(NOT_INSTALLED) === true;
 
+export const NOT_LOADED = "the program starts only at a takeover: start: loaded is only for Node.js";
+
 export const KEEPS_NOTHING =
   "the program writes nothing to its data folder: what it keeps elsewhere is gone after a takeover. Let it use $DATA";
 

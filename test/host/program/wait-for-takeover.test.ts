@@ -1,6 +1,6 @@
 /** Node.js servers that a standby has loaded: each waits at its first step towards its data or its clients. */
 import { spawn } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -14,6 +14,16 @@ test.each([
   ["reads a file", `import { readFileSync } from "fs"; SAY; readFileSync(DATA + "/file")`],
   ["reads a file later", `import { readFile } from "node:fs/promises"; SAY; await readFile(DATA + "/file")`],
   ["renames a file to there", `const fs = require("fs"); SAY; try { fs.renameSync("/nothing", DATA + "/x") } catch {}`],
+  ["reads through a link to the folder", `const fs = require("fs"); SAY; fs.readFileSync(__dirname + "/storage/file")`],
+  [
+    "looks through a link for a file that is not there yet",
+    `const fs = require("fs"); SAY; fs.existsSync(__dirname + "/db.json")`,
+  ],
+  [
+    "lets another program read",
+    `import { execSync } from "child_process"; execSync("uname"); SAY; execSync("cat $DATA/file")`,
+  ],
+  ["starts another program", `import { exec } from "child_process"; SAY; exec("cat $DATA/file")`],
   ["listens", `import { createServer } from "node:http"; SAY; createServer().listen(0).unref()`],
   [
     "uses its data in a thread",
@@ -25,6 +35,8 @@ test.each([
   const [data, gate] = [join(folder, "data"), join(folder, "gate")];
   mkdirSync(data);
   writeFileSync(join(data, "file"), "");
+  symlinkSync("data", join(folder, "storage"));
+  symlinkSync("data/db.json", join(folder, "db.json"));
   const isCommonJs = code.startsWith("const");
   const script = join(folder, isCommonJs ? "server.cjs" : "server.mjs");
   const text = code.replace("SAY", 'console.log("loaded")');

@@ -7,6 +7,7 @@ import {
   longStart,
   NOT_IN_ADVANCE,
   NOT_INSTALLED,
+  NOT_LOADED,
   programRemarks,
   slowStart,
 } from "../../../../shared/wire/program-report.ts";
@@ -62,6 +63,8 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
           `copy the program to the machine of ${host}, where the user of the host can read it`,
         ),
       ];
+    if (workerProblem.startsWith(NOT_LOADED))
+      return [warning(SUBJECT, text, "let `run` start Node.js directly, or remove start: loaded")];
     // A worker calls the primary, which rejects a message of another time.
     if (workerProblem.includes("outside the time window")) {
       const follows = [[host, ...facts.config.hosts.map(({ id }) => id)].map((id) => trouble.clock(id))];
