@@ -25,6 +25,8 @@ import { deadline } from "../../../shared/deadline.ts";
 const PARKED_BYTES = 1024;
 /** How long to wait for the end of a frame before the close frame is sent. */
 const FRAME_MS = 500;
+/** So long the listener of a killed host may outlive its connections. */
+const LISTENER_MS = 100;
 /** Limit for data that a client sends before the response. */
 const MAX_AHEAD_BYTES = 64 * 1024;
 const SWITCHING = 101;
@@ -160,7 +162,12 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
     this.#upstream = upstream;
     // Runs after the library has joined the two sockets and before any data flows. Data that flows earlier would reach
     // only this listener.
-    process.nextTick(() => upstream.on("data", (bytes: Buffer) => this.#passed(upstream, bytes)));
+    process.nextTick(() => {
+      // The pipe of the library would end the client's connection before it is clear whether a close frame is due.
+      const { socket } = this.#client;
+      upstream.unpipe(socket).pipe(socket, { end: false });
+      upstream.on("data", (bytes: Buffer) => this.#passed(upstream, bytes));
+    });
     const lost = (): void => this.#leave(upstream);
     upstream.prependListener("error", lost).prependListener("close", lost);
     // Otherwise `close` would follow at once.
@@ -169,8 +176,8 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
   }
 
   /**
-   * The application ends the connection, or its host dies. Only the second client is told to connect anew. A process that
-   * was killed no longer listens when its connections end.
+   * The application ends the connection, or its host dies. Only the second client is told to connect anew. The system closes
+   * the sockets of a killed process one by one, so its listener may still take a connection, and then resets it.
    */
   #ended(upstream: Socket): void {
     const { socket } = this.#client;
@@ -178,10 +185,12 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
       return this.#leave(upstream);
     upstream.unpipe(socket);
     const { clock, addressOf, upgrades } = this.#relay.context;
-    const stop = upgrades.ask(addressOf(this.#route.host), (listens) =>
-      this.#leave(upstream, { isHostGone: !listens }),
-    );
-    const cancel = deadline(clock, FRAME_MS, () => this.#leave(upstream));
+    let cancel = deadline(clock, FRAME_MS, () => this.#leave(upstream));
+    const stop = upgrades.ask(addressOf(this.#route.host), (listens) => {
+      cancel();
+      if (listens) cancel = deadline(clock, LISTENER_MS, () => this.#leave(upstream, { isHostGone: false }));
+      else this.#leave(upstream);
+    });
     socket.once("close", () => {
       cancel();
       stop();

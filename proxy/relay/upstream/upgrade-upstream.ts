@@ -48,15 +48,11 @@ export class UpgradeUpstream {
     });
   }
 
-  /** Calls `answer` when it is clear whether a process listens there. Returns a function that ends the question. */
+  /** Connects, and stays connected until the returned function is called. Tells when a process listens there, and when none does. */
   ask(address: Address, answer: (listens: boolean) => void): () => void {
     const socket = this.#sockets.dial(address);
-    const end = (listens: boolean): void => {
-      socket.destroy();
-      answer(listens);
-    };
-    onceOpen(socket, () => end(true));
-    socket.once("error", () => end(false));
+    onceOpen(socket, () => answer(true));
+    socket.once("error", () => answer(false));
     return () => void socket.destroy();
   }
 
