@@ -110,17 +110,30 @@ test("standbys say that an entry does not suit the rows, while the old applicati
   expect(writers.failures).toEqual([]);
 });
 
+/** Its name is as long as that of the first space, which the entry forbids. */
+async function addLateSpace(): Promise<void> {
+  await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
+  const headers = { "content-type": "application/json" };
+  await fetch(`${nodes.url()}/spaces/late`, { method: "PUT", body: "{}", headers });
+}
+
 test("a switchover during a maintenance gives the pool back if the entry fails with rows that came after its trial", async () => {
   const { writers, first } = await begin(ONE);
   await replaceStandbys(first, "one space");
   await nodes.command("maintenance", "on", "--reason", "new version");
-  await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
-  await fetch(`${nodes.url()}/spaces/late`, {
-    method: "PUT",
-    body: "{}",
-    headers: { "content-type": "application/json" },
-  });
+  await addLateSpace();
   await expect(nodes.command("switchover")).rejects.toThrow(`given the pool back to ${first}`);
+  await written(writers);
+  await writers.stop();
+  expect(writers.failures).toEqual([]);
+});
+
+test("node offline names the way back if the entry fails at the next hosts with rows that came after its trial", async () => {
+  const { writers, first } = await begin(ONE);
+  await replaceStandbys(first, "one space");
+  await addLateSpace();
+  await expect(nodes.command("node", "offline", first)).rejects.toThrow(/UNIQUE constraint failed.*Do not stop/);
+  await nodes.command("node", "online", first, "--no-wait");
   await written(writers);
   await writers.stop();
   expect(writers.failures).toEqual([]);

@@ -25,7 +25,7 @@ export async function askPrimary<T>(
   ask: (primary: ServingHost) => Promise<T>,
 ): Promise<T> {
   const epochOf = ({ report }: ServingHost): number | undefined => poolEntryIn(report, pool)?.fence?.epoch;
-  let primary = await awaitPrimary(client, pool, snapshot);
+  let primary = servingHost(await awaitTakeover(client, pool, snapshot), pool);
   for (let asked = 1; ; asked += 1)
     try {
       return await ask(primary);
@@ -33,14 +33,18 @@ export async function askPrimary<T>(
       if (!isHotspareError(error) || !error.retry || asked === MOST_ATTEMPTS) throw error;
       // The control thread of a host learns a moment later than its pool that the term has ended.
       await sleep(client.clock, asked * LOOK_MS);
-      const next = await awaitPrimary(client, pool, await client.snapshot());
+      const next = servingHost(await awaitTakeover(client, pool, await client.snapshot()), pool);
       if (epochOf(next) === epochOf(primary) && error.code !== "HS_NOT_PRIMARY") throw error;
       primary = next;
     }
 }
 
-/** Waits for a takeover that is due. @throws {HotspareError} HS_POOL_UNSERVED, HS_UNREACHABLE. */
-export async function awaitPrimary(client: ClusterClient, pool: PoolId, first: ClusterSnapshot): Promise<ServingHost> {
+/** Waits for a takeover that is due, but not for a long schema entry. Returns the cluster after it. */
+export async function awaitTakeover(
+  client: ClusterClient,
+  pool: PoolId,
+  first: ClusterSnapshot,
+): Promise<ClusterSnapshot> {
   const { clock, config } = client;
   const untilMs = clock.monotonicMs() + config.takeover.timeoutMs;
   let snapshot = first;
@@ -48,7 +52,7 @@ export async function awaitPrimary(client: ClusterClient, pool: PoolId, first: C
     await sleep(clock, LOOK_MS);
     snapshot = await client.snapshot();
   }
-  return servingHost(snapshot, pool);
+  return snapshot;
 }
 
 function isAboutToBeServed(snapshot: ClusterSnapshot, pool: PoolId, wallMs: number): boolean {

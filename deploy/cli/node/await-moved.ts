@@ -1,12 +1,13 @@
 /** Waits until clients get answers from the pools that a host has handed over. Its operator may switch the machine off next. */
 import { sleep } from "../../../shared/clock.ts";
-import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
+import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { awaitPrimary } from "../cluster/ask-primary.ts";
+import { awaitTakeover } from "../cluster/ask-primary.ts";
 import {
   enteringIn,
   findServing,
   poolEntryIn,
+  rolesText,
   type ClusterClient,
   type ClusterSnapshot,
 } from "../cluster/cluster-client.ts";
@@ -23,7 +24,7 @@ export async function awaitMoved(
   for (const { id: pool } of client.config.pools.filter(({ id }) => findServing(before, id)?.host.id === host)) {
     const failure = await failureOf(client, pool);
     if (failure === null) continue;
-    const back = `hotspare node online ${host}, and then hotspare failover --pool ${pool} --to ${host}`;
+    const back = `hotspare node online ${host} --no-wait. If the pool does not return by itself, run hotspare failover --pool ${pool} --to ${host}`;
     return new HotspareError("HS_POOL_UNSERVED", {
       pool,
       reason: `${failure}. Do not stop ${host} yet. To go back, run ${back}`,
@@ -35,18 +36,17 @@ export async function awaitMoved(
 /** Follows the pool while one host after the other tries its program. */
 async function failureOf(client: ClusterClient, pool: PoolId): Promise<string | null> {
   const tried = new Set<string>();
-  for (let failure: string | null = null; ;)
-    try {
-      const { host, report } = await awaitPrimary(client, pool, await client.snapshot());
-      if (tried.has(host.id)) return failure;
-      tried.add(host.id);
-      const term = { owner: host.id, epoch: poolEntryIn(report, pool)?.fence?.epoch ?? 0 };
-      ({ failure } = await awaitProgram(client, pool, term));
-      if (failure === null) return null;
-    } catch (error) {
-      if (!isHotspareError(error)) throw error;
-      // A schema entry may take long, and may still fail.
-      if (enteringIn(await client.snapshot(), pool) === null) return failure ?? String(error.details["reason"]);
-      await sleep(client.clock, LOOK_MS);
-    }
+  for (let failure: string | null = null; ; await sleep(client.clock, LOOK_MS)) {
+    const snapshot = await awaitTakeover(client, pool, await client.snapshot());
+    const serving = findServing(snapshot, pool);
+    // A schema entry may take long, and may still fail.
+    if (serving === null && enteringIn(snapshot, pool) !== null) continue;
+    if (serving === null) return failure ?? rolesText(snapshot, pool);
+    const { host, report } = serving;
+    if (tried.has(host.id)) return failure;
+    tried.add(host.id);
+    const term = { owner: host.id, epoch: poolEntryIn(report, pool)?.fence?.epoch ?? 0 };
+    ({ failure } = await awaitProgram(client, pool, term));
+    if (failure === null) return null;
+  }
 }
