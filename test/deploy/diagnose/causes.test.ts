@@ -348,3 +348,16 @@ test("a worker that ends only because of the clock of its machine stands below t
   expect(errors.filter(({ cause }) => cause === null)).toMatchObject([{ subject: "clocks" }]);
   expect(errors.find(({ text }) => text.includes(workerProblem))).toMatchObject({ stays: false });
 });
+
+test("the cure for an old application comes after that for a pool which only the old application can serve", () => {
+  const { config } = facts();
+  const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];
+  const unfit = "The pool's state contains the schema entry b, which this application does not know";
+  const failed = pool({ pool: "late", unfit: "Cannot apply the schema entry b: UNIQUE constraint failed" });
+  const updated = { ...primary, report: report({ pools: [pool({ role: "primary", serving: true }), failed] }) };
+  const hosts = [updated, { ...standby, report: report({}, { unfit }) }];
+  const findings = diagnose(facts({ hosts, config: { ...config, pools } as never }));
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(
+    /^first correct why an entry fails in pool late/,
+  );
+});

@@ -24,6 +24,7 @@ import {
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { viewLines } from "./view-lines.ts";
 
+const ENTRY_UNKNOWN = /which this application does not know/;
 const SUBJECT = "pools";
 /** More than the limit of a caught-up standby. */
 const FAR_BEHIND_MS = 3000;
@@ -232,7 +233,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
       "correct the rows of this pool; the host tries again by itself. If the entry itself is wrong, correct it, and keep its present text in its `replaces`, because other pools of this application may have run that. Then restart the hosts that have it, one after the other. See docs/upgrade.md, Several pools with one application",
   },
   {
-    unfit: /which this application does not know/,
+    unfit: ENTRY_UNKNOWN,
     mend: "update the application on its machine, and restart the host",
   },
   {
@@ -247,7 +248,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   { unfit: FENCED, mend: "find out why the host was deposed, then run hotspare reenrol with its name" },
 ];
 const FORMER_APP =
-  "start one host with the application from before that entry: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
+  "start one host with the application from before that entry, or bring one back with hotspare node online: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
 const TRIES_AGAIN = "remove that reason; the host needs no restart, and can take over again after its pause";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
@@ -267,6 +268,9 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const isServed = reportedPools(facts).some((one) => one.pool === pool && one.serving);
   // Only a host that serves can change the rows.
   if (known?.unfit === ENTRY_FAILED && !isServed) return FORMER_APP;
+  const waiting = reportedPools(facts).find((one) => ENTRY_FAILED.test(one.unfit ?? ""));
+  if (known?.unfit === ENTRY_UNKNOWN && isShared && waiting !== undefined)
+    return `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${known.mend}`;
   if (known !== undefined) return (isShared ? known.shared : undefined) ?? known.mend;
   if (!unfit.includes("the vault")) return PAUSED.test(unfit) ? TRIES_AGAIN : OTHER_CURE;
   return `${vaultCure(facts, "check the share on its machine")}; the host can take over again as soon as it can write`;
