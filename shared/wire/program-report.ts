@@ -71,6 +71,9 @@ export function failureText(report: Reporting | null, where: "here" | "there"): 
 /** How a host begins to say it. The program has answered, and has not ended, so its state does not show it. */
 export const HANGS = "the program hangs";
 
+/** The same for a program that answers, but only with errors. */
+export const FAILS_WRITES = "the program fails its writes";
+
 /** How a standby begins to say that it could not start the program. The reason and the cure follow. */
 export const UNUSABLE_FOLDER = "it cannot write to the folder of the program,";
 
@@ -109,7 +112,7 @@ export function programRemarks(
   host: string | null,
   trouble: string | null = null,
 ): readonly string[] {
-  if (program === null || [HANGS, STARTS_LONG].some((words) => trouble?.includes(words))) return [];
+  if (program === null || [HANGS, FAILS_WRITES, STARTS_LONG].some((words) => trouble?.includes(words))) return [];
   return [...stateRemarks(program, host), ...(program.notice === undefined ? [] : [program.notice])];
 }
 
@@ -135,7 +138,8 @@ function stateRemarks(program: ProgramReport, host: string | null): readonly str
  * nothing is known to be wrong.
  */
 export function brokenProgram({ program, workerProblem }: Running): string | null {
-  if (program === undefined || (program.state === "answers" && workerProblem?.startsWith(HANGS) !== true)) return null;
+  const isUseless = [HANGS, FAILS_WRITES].some((words) => workerProblem?.startsWith(words));
+  if (program === undefined || (program.state === "answers" && !isUseless)) return null;
   if (workerProblem !== undefined) return workerProblem;
   return program.state === "fails" ? programRemarks(program, null).join("; ") : null;
 }

@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from "node:util";
 import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
-import { KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { FAILS_WRITES, KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
 import { LastError } from "./last-error.ts";
 import type { ProgramFailures } from "./program-failures.ts";
 import { problemOfLine } from "./program-problem.ts";
@@ -34,7 +34,7 @@ export const NOTICE_MS = 24 * 60 * 60_000;
 const INTERRUPTED_MS = 1000;
 /** Some requests that may write only search. */
 const SUSPICIOUS = 20;
-const FAILS_WRITES = `the program has answered each of its last ${SUSPICIOUS} writing requests with an error of its own (5xx)`;
+const ONLY_ERRORS = `${FAILS_WRITES}: it has answered each of its last ${SUSPICIOUS} writing requests with an error of its own (5xx)`;
 /** What nginx says of the requests of this host would hide why its backend is not there. */
 const OF_PROBE = /while connecting to upstream.*request: "(?:GET \/favicon\.ico|HEAD \/) /;
 /** A record of less is in the journal after some seconds. */
@@ -222,9 +222,9 @@ export class ProgramHealth {
     if (!mayWrite) return;
     // With 501 a server refuses a method that it does not know.
     this.#failedWrites = status >= 500 && status !== 501 ? this.#failedWrites + 1 : 0;
-    if (this.#failedWrites >= SUSPICIOUS && [null, FAILS_WRITES].includes(this.problem))
-      this.found(FAILS_WRITES, LINE_MS);
-    else if (this.#found?.problem === FAILS_WRITES) this.#found = null;
+    if (this.#failedWrites >= SUSPICIOUS && [null, ONLY_ERRORS].includes(this.problem))
+      this.found(ONLY_ERRORS, LINE_MS);
+    else if (this.#found?.problem === ONLY_ERRORS) this.#found = null;
   }
 
   readonly noted = (hasWritten: boolean): void => {

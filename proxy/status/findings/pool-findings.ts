@@ -4,7 +4,7 @@ import { lastingError, passingError, trouble, type FindingLine } from "./finding
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { hostsBack, isOffline } from "./silent-findings.ts";
-import { HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
+import { FAILS_WRITES, HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
 import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
 
 const SUBJECT = "pools";
@@ -66,6 +66,7 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
     .filter(({ state }) => state === "failing")
     .map(({ id, primary, trouble: why }) => {
       if (why?.includes(STARTS_LONG) === true) return stillStarting(id, primary, why);
+      if (why?.includes(FAILS_WRITES) === true) return failingWrites(id, primary, why);
       const move = `hotspare switchover --pool ${id}`;
       const hangs = why?.includes(HANGS) === true;
       const advice = `${hangs ? `run ${move}` : PROGRAM_STARTS}. The log of ${primary} has its output`;
@@ -82,6 +83,18 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
         lines: [line],
       };
     });
+}
+
+function failingWrites(id: string, primary: string | null, why: string): Finding {
+  const move = `hotspare switchover --pool ${id}`;
+  const advice = `correct what the log of ${primary} names. ${move} then starts the program anew, on another host`;
+  const line = lastingError(SUBJECT, `pool ${id} accepts no writes: ${why}`, advice, { states: [trouble.program(id)] });
+  const correct = step(
+    `Correct what the log of ${primary} names.`,
+    "Then start the program anew, on another host.",
+    move,
+  );
+  return { ...bad(`The program of ${id} fails its writes.`, why, correct), lines: [line] };
 }
 
 function stillStarting(id: string, primary: string | null, why: string): Finding {

@@ -517,8 +517,10 @@ describe("where only some proxies reach a host, the page names them", () => {
   });
 });
 
-test("a pool whose server hangs is not served, and the first step moves it", () => {
-  const workerProblem = "the program hangs: it runs, but has answered nobody for 10 s";
+test.each([
+  "the program hangs: it runs, but has answered nobody for 10 s",
+  "the program fails its writes: it has answered with errors",
+])("a pool is not served, and the first step moves it, if %s", (workerProblem) => {
   const serving = { role: "primary", serving: true, fence: fence(A, 1) } as const;
   const world = followed()
     .after(10)
