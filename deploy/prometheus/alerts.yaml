@@ -28,7 +28,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The program of pool {{ $labels.pool }} does not answer"
+          summary: "The program of pool {{ $labels.pool }} does not answer, or fails each write"
           runbook: docs/monitoring.md#program-fails
       - alert: HotspareProgramFailsOnStandby
         expr: hotspare_program_failed == 1 and hotspare_is_standby == 1

@@ -49,7 +49,8 @@ import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, runsOnce } from "./route-rules.ts";
-import { RequestScope } from "./request-scope.ts";
+import { FailedWrites } from "./failed-writes.ts";
+import { RequestScope, SAFE_METHODS } from "./request-scope.ts";
 import { decodeBody } from "./body/decode-body.ts";
 import { jsonRefusal } from "./body/json-refusal.ts";
 
@@ -83,6 +84,7 @@ const OWN_APPS: ReadonlySet<string> = new Set(["spaces", "run"]);
 export class AppServer {
   readonly pool: PoolId;
   readonly unrepeatable: UnrepeatableRequests;
+  readonly failedWrites: FailedWrites;
   /** The Fastify server, for tests (`inject`) and upgrades. */
   readonly fastify: FastifyInstance;
 
@@ -98,6 +100,7 @@ export class AppServer {
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
     if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
+    if (!OWN_APPS.has(options.app.name)) countFailedWrites(server, options.access);
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
     let isLoading = true;
@@ -120,6 +123,7 @@ export class AppServer {
   private constructor({ access, log, clock, bodyLimitBytes = BODY_LIMIT_BYTES, trustedProxies }: AppServerOptions) {
     this.pool = access.id;
     this.unrepeatable = new UnrepeatableRequests(clock);
+    this.failedWrites = new FailedWrites(clock);
     this.fastify = Fastify({
       loggerInstance: log,
       logController: new LogController({ disableRequestLogging: true }),
@@ -144,6 +148,16 @@ export class AppServer {
   async close(): Promise<void> {
     await this.fastify.close();
   }
+}
+
+function countFailedWrites({ fastify, failedWrites }: AppServer, access: PoolAccess): void {
+  access.on("standby", () => failedWrites.forget());
+  fastify.addHook("onSend", ({ method }, { statusCode }, payload, done) => {
+    // The host itself answers 503 and 507, when it is overloaded or the vault refuses.
+    const isOwn = statusCode !== 503 && statusCode !== 507 && access.serving;
+    if (isOwn && !SAFE_METHODS.has(method)) failedWrites.heard(statusCode);
+    done(null, payload);
+  });
 }
 
 /** Unless the application does. Fastify allows one such handler, and has no way to ask for it. */

@@ -20,7 +20,7 @@ import { RequestHash } from "./body/request-hash.ts";
 import { identify, lineOf, scopedKey, type RequestIdentity } from "./request-identity.ts";
 import type { ServerResponse } from "node:http";
 
-const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "QUERY"]);
+export const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "QUERY"]);
 const FINAL_CODES: ReadonlySet<string> = new Set(["HS_NOT_PRIMARY", "HS_NOT_APPLIED", "HS_OUTCOME_UNKNOWN"]);
 /** After these errors a write may have happened nevertheless. */
 const DOUBTFUL_CODES: ReadonlySet<string> = new Set(["HS_OUTCOME_UNKNOWN", "HS_KEY_EXPIRED"]);

@@ -347,7 +347,8 @@ export class Replica implements PoolAccess {
       ...(this.shortage !== null && { shortage: this.shortage }),
       ...(otherHistory !== null && { otherHistory }),
     };
-    const { problem, program = null, obstacle = null } = this.#primaryTask;
+    const { program = null, obstacle = null } = this.#primaryTask;
+    const problem = this.appProblem() ?? this.#primaryTask.problem;
     const unusable = this.serving || state.unfit !== null ? null : this.#effects.copy.obstacle;
     const known = {
       ...state,
@@ -420,6 +421,9 @@ export class Replica implements PoolAccess {
   setLargeCommits(newest: readonly LargeCommit[]): void {
     this.#largeCommits = newest;
   }
+
+  /** Why the application fails its clients, for the report; `null`: it does not. */
+  appProblem: () => string | null = () => null;
 
   attachPrimaryTask(primaryTask: PrimaryTask): void {
     this.#primaryTask = primaryTask;

@@ -124,6 +124,7 @@ export class OpenedPool {
     this.#hasJobs = hasJobs;
     this.#relayed = new AppPool(replica, log.child({ pool: config.id }), null);
     this.#relayed.open();
+    replica.appProblem = () => server.failedWrites.problem;
     const task = runner ?? workers;
     if (task !== null) replica.attachPrimaryTask(task);
     const { callHook: call } = dependencies.platform;

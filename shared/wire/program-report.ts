@@ -71,7 +71,7 @@ export function failureText(report: Reporting | null, where: "here" | "there"): 
 /** How a host begins to say it. The program has answered, and has not ended, so its state does not show it. */
 export const HANGS = "the program hangs";
 
-/** The same for a program that answers, but only with errors. */
+/** The same for a program or an application that answers, but only with errors. */
 export const FAILS_WRITES = "the program fails its writes";
 
 /** How a standby begins to say that it could not start the program. The reason and the cure follow. */
@@ -139,9 +139,9 @@ function stateRemarks(program: ProgramReport, host: string | null): readonly str
  */
 export function brokenProgram({ program, workerProblem }: Running): string | null {
   const isUseless = [HANGS, FAILS_WRITES].some((words) => workerProblem?.startsWith(words));
-  if (program === undefined || (program.state === "answers" && !isUseless)) return null;
+  if (!isUseless && (program === undefined || program.state === "answers")) return null;
   if (workerProblem !== undefined) return workerProblem;
-  return program.state === "fails" ? programRemarks(program, null).join("; ") : null;
+  return program?.state === "fails" ? programRemarks(program, null).join("; ") : null;
 }
 
 /** How a proxy begins to say it. */

@@ -66,3 +66,22 @@ test("a switchover to a bad version during a maintenance gives the pool back, an
   await nodes.command("failover", "--pool", "main", "--to", "host-a", "--yes");
   expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
 });
+
+test("a pool whose application fails each write is failing, and the cure of doctor brings it back", async () => {
+  const environment = (id: string): Record<string, string> => ({ HOTSPARE_TEST_APP: id === "host-b" ? "typo" : "" });
+  const app = join(import.meta.dirname, "versioned-app.ts");
+  nodes = await Nodes.make({ hosts: 2, app, placement: { ...ON_LOOPBACK, environment } });
+  const write = async (): Promise<number> => (await fetch(`${nodes.url()}/tidy`, { method: "POST" })).status;
+  nodes.startAll();
+  expect(await nodes.served()).toBe("host-a");
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  await nodes.command("switchover");
+  for (let count = 0; count < 20; count += 1) expect(await write()).toBe(500);
+  await until(async () => (await nodes.status()).pools[0]?.state === "failing");
+  await expect(nodes.command("status")).rejects.toThrow("ended with 69");
+  await expect(nodes.command("failover")).rejects.toThrow("but the program fails its writes");
+  const [, cure = ""] = /hotspare (switchover\s.*?)\s+<host>/s.exec(await nodes.output("doctor")) ?? [];
+  await nodes.command(...cure.split(/\s+/), "host-a");
+  expect(await write()).toBe(200);
+  await until(async () => !(await nodes.output("status")).includes("fails its writes"));
+});

@@ -1,6 +1,6 @@
 /**
  * `spaces`; the second version, which HOTSPARE_TEST_APP selects, has an additional table and route. Others only have an
- * entry that takes long, that writes much, or that does not suit the rows.
+ * entry that takes long, that writes much, or that does not suit the rows. One has a typo in a route.
  */
 import type { App, SchemaEntry } from "hotspare";
 import * as spaces from "../../host/spaces/plugin.ts";
@@ -36,6 +36,10 @@ export const schema: readonly SchemaEntry[] = added === undefined ? spaces.schem
 export default (async (app, context) => {
   const { pool } = context;
   spaces.default(app, context);
+  app.post("/tidy", async (request) => {
+    const column = process.env["HOTSPARE_TEST_APP"] === "typo" ? "spcae" : "space";
+    return await pool.write(request, (db) => db.prepare(`delete from documents where ${column} = ''`).run().changes);
+  });
   if (!NEWER) return;
   app.put<{ Params: { id: string } }>("/seen/:id", async (request) => {
     const insert = "insert into seen (id) values (?) on conflict do nothing";

@@ -7,6 +7,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { FenceMessage, HostReport } from "../../../shared/wire/reports.ts";
 import type { Candidate } from "../../../host/core/policy/rank-successors.ts";
+import { brokenProgram } from "../../../shared/wire/program-report.ts";
 import { stuckAtOf } from "../../../shared/wire/stranded.ts";
 import type { AcceptedLoss } from "./accepted-loss.ts";
 import {
@@ -14,6 +15,7 @@ import {
   findServing,
   newestFence,
   requireAnswer,
+  poolEntryAt,
   poolEntryIn,
   type ClusterSnapshot,
   enteringIn,
@@ -26,6 +28,8 @@ export interface ForcedTakeover {
   readonly report: HostReport;
   /** The present primary, as reported by hosts; it is deposed. */
   readonly serving: NodeId | null;
+  /** Why its program does not work; `null`: nothing is known. */
+  readonly broken: string | null;
   /** The fence to depose; `null`: the pool has none yet. */
   readonly fence: FenceMessage | null;
   readonly ranked: readonly Candidate[];
@@ -74,6 +78,7 @@ export function planTakeover(
       target: chosen.host,
       report: chosen.report,
       serving,
+      broken: serving === null ? null : brokenProgram(poolEntryAt(snapshot, serving, pool) ?? {}),
       fence: newestFence(snapshot, pool),
       ranked,
       entering,
@@ -106,7 +111,7 @@ function wayOut(pool: PoolId, { hosts }: ClusterSnapshot): string {
 
 /** Returns the consequences for the person who decides. */
 export function consequences(takeover: ForcedTakeover): readonly string[] {
-  const { pool, target, serving, fence, entering, unheard } = takeover;
+  const { pool, target, serving, broken, fence, entering, unheard } = takeover;
   const nobody =
     unheard === null
       ? `No host serves pool ${pool}. ${target} would take it over.`
@@ -114,7 +119,7 @@ export function consequences(takeover: ForcedTakeover): readonly string[] {
   const from =
     serving === null
       ? nobody
-      : `${serving} serves pool ${pool} in epoch ${fence?.epoch} and answers. It would be deposed, and ${target} would take over. If it is healthy, use \`hotspare switchover\` to move the pool without force.`;
+      : `${serving} serves pool ${pool} in epoch ${fence?.epoch}${broken === null ? " and answers" : `, but ${broken}`}. It would be deposed, and ${target} would take over. If it is healthy, use \`hotspare switchover\` to move the pool without force.`;
   return [
     from,
     ...(entering === null || entering.startsWith(`${target} `)

@@ -6,7 +6,8 @@ import { stripVTControlCharacters } from "node:util";
 import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
-import { FAILS_WRITES, KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { FailedWrites } from "../../app/failed-writes.ts";
 import { LastError } from "./last-error.ts";
 import type { ProgramFailures } from "./program-failures.ts";
 import { problemOfLine } from "./program-problem.ts";
@@ -34,7 +35,6 @@ export const NOTICE_MS = 24 * 60 * 60_000;
 const INTERRUPTED_MS = 1000;
 /** Some requests that may write only search. */
 const SUSPICIOUS = 20;
-const ONLY_ERRORS = `${FAILS_WRITES}: it has answered each of its last ${SUSPICIOUS} writing requests with an error of its own (5xx)`;
 /** What nginx says of the requests of this host would hide why its backend is not there. */
 const OF_PROBE = /while connecting to upstream.*request: "(?:GET \/favicon\.ico|HEAD \/) /;
 /** A record of less is in the journal after some seconds. */
@@ -65,8 +65,7 @@ export class ProgramHealth {
   #idleWrites: number | null = 0;
   /** How many requests of clients it has answered. */
   answers = 0;
-  /** Requests that may write, and have failed one after the other. */
-  #failedWrites = 0;
+  readonly #failedWrites: FailedWrites;
   #stored: ProgramReport["stored"];
   #notice: { readonly text: string; readonly untilMs: number } | null = null;
   /** What people should know as soon as the pool has put its data back. */
@@ -76,6 +75,7 @@ export class ProgramHealth {
   constructor(options: ProgramHealthOptions) {
     this.#options = options;
     this.#startedMs = options.clock.monotonicMs();
+    this.#failedWrites = new FailedWrites(options.clock);
     this.#backoff = new RestartBackoff(options.clock, WORKER_BACKOFF);
   }
 
@@ -95,6 +95,12 @@ export class ProgramHealth {
   }
 
   get problem(): string | null {
+    const failing = this.#state === "answers" ? this.#failedWrites.problem : null;
+    const cause = this.#cause;
+    return failing === null || cause === null ? (failing ?? cause) : `${failing}; ${cause}`.slice(0, MAX_LETTERS);
+  }
+
+  get #cause(): string | null {
     if (this.#found !== null && this.#options.clock.monotonicMs() < this.#found.untilMs) return this.#found.problem;
     return this.#state !== "answers" || (this.#hadAnswered && this.#backoff.isFailing(true)) ? this.#failure : null;
   }
@@ -158,7 +164,8 @@ export class ProgramHealth {
     this.#error.clear();
     [this.#outputMs, this.#errorMs] = [null, null];
     this.#stored = undefined;
-    [this.#idleWrites, this.#failedWrites] = [0, 0];
+    this.#idleWrites = 0;
+    this.#failedWrites.forget();
   }
 
   /** Returns how long its start took. */
@@ -219,12 +226,7 @@ export class ProgramHealth {
   /** Call it with the status of each answer to a client. */
   heard(status: number, mayWrite: boolean): void {
     this.answers += 1;
-    if (!mayWrite) return;
-    // With 501 a server refuses a method that it does not know.
-    this.#failedWrites = status >= 500 && status !== 501 ? this.#failedWrites + 1 : 0;
-    if (this.#failedWrites >= SUSPICIOUS && [null, ONLY_ERRORS].includes(this.problem))
-      this.found(ONLY_ERRORS, LINE_MS);
-    else if (this.#found?.problem === ONLY_ERRORS) this.#found = null;
+    if (mayWrite) this.#failedWrites.heard(status);
   }
 
   readonly noted = (hasWritten: boolean): void => {
@@ -278,7 +280,7 @@ export class ProgramHealth {
 
   /** Reports why the program cannot work, for so long. */
   found(problem: string, forMs: number): void {
-    if (this.problem !== problem) this.#options.log.warn({ reason: problem }, "the program cannot work like this");
+    if (this.#cause !== problem) this.#options.log.warn({ reason: problem }, "the program cannot work like this");
     this.#found = { problem, untilMs: this.#options.clock.monotonicMs() + forMs };
   }
 }

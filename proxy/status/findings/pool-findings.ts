@@ -87,13 +87,12 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
 
 function failingWrites(id: string, primary: string | null, why: string): Finding {
   const move = `hotspare switchover --pool ${id}`;
-  const advice = `correct what the log of ${primary} names. ${move} then starts the program anew, on another host`;
+  const first = `the log of ${primary} names the error`;
+  const then = "If another host still has a version that works, move the pool there";
+  const otherwise = "Otherwise correct it, and restart the hosts one by one";
+  const advice = `${first}. ${then}: ${move} --to <host>. ${otherwise}`;
   const line = lastingError(SUBJECT, `pool ${id} accepts no writes: ${why}`, advice, { states: [trouble.program(id)] });
-  const correct = step(
-    `Correct what the log of ${primary} names.`,
-    "Then start the program anew, on another host.",
-    move,
-  );
+  const correct = step(`Read the error in the log of ${primary}.`, `${then}. ${otherwise}.`, move);
   return { ...bad(`The program of ${id} fails its writes.`, why, correct), lines: [line] };
 }
 

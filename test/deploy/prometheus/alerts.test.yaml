@@ -704,7 +704,10 @@ tests:
         exp_alerts:
           - exp_labels: { cluster: "shop", pool: "main", severity: "critical" }
             exp_annotations:
-              { summary: "The program of pool main does not answer", runbook: "docs/monitoring.md#program-fails" }
+              {
+                summary: "The program of pool main does not answer, or fails each write",
+                runbook: "docs/monitoring.md#program-fails",
+              }
   - name: no proxy has one address, two have another, one has the third, and the fourth moves
     interval: 1m
     input_series:

@@ -226,8 +226,10 @@ test("a program that fails each write has a problem, also if it answers reads, u
     expect(health.problem).toBeNull();
     health.heard(500, true);
     health.heard(200, false);
+    health.heard(401, true);
   }
-  expect(health.problem).toContain("each of its last 20 writing requests");
+  health.found("the database is locked", 1000);
+  expect(health.problem).toMatch(/^the program fails its writes: 20 writing requests.*the database is locked$/);
   health.heard(201, true);
-  expect(health.problem).toBeNull();
+  expect(health.problem).toBe("the database is locked");
 });
