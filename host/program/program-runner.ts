@@ -335,6 +335,7 @@ export class ProgramRunner implements PrimaryTask {
       if (startMs === null) await this.#ready(program, health);
       hasAnswered = true;
       const requests = new Set<Promise<unknown>>();
+      if (program.isUnproven) health.awaitsFirstAnswer(requests);
       void diagnoseProgram({ pool: access.id, program, folder, requests, health, clock }, over.signal);
       await scan();
       closed.complete();

@@ -22,6 +22,8 @@ export const ProgramReport = Type.Object({
   output: Type.Optional(Text),
   /** It has answered many requests that may write, and nothing in its data folder has changed. */
   keepsNothing: Type.Optional(Type.Literal(true)),
+  /** It speaks HTTP and has requests of clients, but its own code has answered nobody yet. */
+  owesFirstAnswer: Type.Optional(Type.Literal(true)),
   /** So much of a large change, such as the first copy of its data, is in the journal. Its requests wait for the rest. */
   stored: Type.Optional(Type.Object({ bytes: Count, mostBytes: Count })),
   /** What somebody has done to its data past the pool, and the way back. */
@@ -127,6 +129,7 @@ function stateRemarks(program: ProgramReport, host: string | null): readonly str
     case "fails":
       return [`its program does not run${said}`];
     case "answers":
+      if (program.owesFirstAnswer) return ["its program listens, but has answered no request yet"];
       if (keepsNothing) return [KEEPS_NOTHING];
       if (stored !== undefined) return [storedText(stored)];
       return [own === undefined ? "its program answers" : `its program answers; ${startText(own)}`];

@@ -85,3 +85,22 @@ test("a pool whose application fails each write is failing, and the cure of doct
   expect(await write()).toBe(200);
   await until(async () => !(await nodes.output("status")).includes("fails its writes"));
 });
+
+test("a switchover fails if the new version listens and answers nobody, and its advice brings the answers", async () => {
+  const run = `test $MACHINE = host-a && exec node ${SERVER}; exec node -e 'http.createServer(() => {}).listen(process.env.PORT)'`;
+  const placement = { ...ON_LOOPBACK, environment: (id: string) => ({ MACHINE: id }) };
+  nodes = await Nodes.make({ hosts: 2, extra: `pools: [{ id: main, run: "${run}", data: ./notes }]`, placement });
+  mkdirSync(join(nodes.folder, "notes"));
+  nodes.startAll();
+  expect(await nodes.served()).toBe("host-a");
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  const written = await writeNotes(`${nodes.url()}/notes`, {
+    clients: 4,
+    times: 1,
+    run: async () => {
+      await expect(nodes.command("switchover")).rejects.toThrow(/the program hangs.*hotspare switchover --pool main/);
+      await nodes.command("switchover", "--pool", "main");
+    },
+  });
+  expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
+});

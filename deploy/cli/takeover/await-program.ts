@@ -25,6 +25,8 @@ const WHY_MOVED = "hotspare events says why";
 const LOOK_MS = 100;
 /** A program that starts may be silent for as long as a host that publishes schema entries. */
 const QUIET_MS = 300_000;
+/** Longer than a host takes to find that a program hangs. */
+const FIRST_ANSWER_MS = 20_000;
 
 /** @param term in which the host has taken the pool over. */
 export async function awaitProgram(
@@ -36,7 +38,7 @@ export async function awaitProgram(
   const { run = null, park } = config.pools.find(({ id }) => id === pool) ?? {};
   if (run === null || park === undefined) return { waitedMs: 0, failure: null };
   const beganMs = clock.monotonicMs();
-  let [servedMs, spokeMs, failedMs] = [0, 0, Number.POSITIVE_INFINITY];
+  let [servedMs, spokeMs, listenedMs, failedMs] = [0, 0, 0, Number.POSITIVE_INFINITY];
   let [said, problem]: [string, string | null] = ["", null];
   let oldFailures: number | null = null;
   for (;;) {
@@ -46,6 +48,9 @@ export async function awaitProgram(
     oldFailures ??= failures;
     const waitedMs = clock.monotonicMs() - beganMs;
     if (look.type === "answers") return { waitedMs, failure: null };
+    if (look.type !== "listens") listenedMs = waitedMs;
+    else if (look.problem !== null || waitedMs - listenedMs >= FIRST_ANSWER_MS)
+      return { waitedMs, failure: `${term.owner} took it over, but ${look.problem ?? look.text}` };
     problem = look.problem ?? problem;
     if (look.type !== "unserved") servedMs = waitedMs;
     if (look.problem !== null) failedMs = Math.min(failedMs, waitedMs);
@@ -69,8 +74,8 @@ export async function awaitProgram(
 }
 
 interface Look {
-  /** `moved`: another host serves. */
-  readonly type: "answers" | "waits" | "moved" | "unserved";
+  /** `moved`: another host serves. `listens`: the program has requests, and has answered none. */
+  readonly type: "answers" | "listens" | "waits" | "moved" | "unserved";
   /** What is wrong with the program; `null`: nothing is known. */
   readonly problem: string | null;
   /** For people: what happens now. */
@@ -93,6 +98,8 @@ function programAt(snapshot: ClusterSnapshot, pool: PoolId, { owner, epoch }: Te
     const but = `, but its program does not answer there yet${broken === null ? "" : `: ${broken}`}`;
     return { type: "moved", problem: failed, text: `${serving.host.id} serves it now${isSilent ? but : ""}` };
   }
+  if (program?.owesFirstAnswer)
+    return { type: "listens", problem: brokenProgram(entry), text: "its program has answered no request yet" };
   // An older host does not say.
   if (program === undefined || program.state === "answers") return { type: "answers", problem: null, text: "" };
   const said = program.output === undefined ? "" : `; its last output: ${program.output}`;

@@ -66,6 +66,8 @@ export class ProgramHealth {
   /** How many requests of clients it has answered. */
   answers = 0;
   readonly #failedWrites: FailedWrites;
+  /** The requests under way at a program whose own code has answered nobody yet; `null`: it has. */
+  #unanswered: ReadonlySet<unknown> | null = null;
   #stored: ProgramReport["stored"];
   #notice: { readonly text: string; readonly untilMs: number } | null = null;
   /** What people should know as soon as the pool has put its data back. */
@@ -124,6 +126,7 @@ export class ProgramHealth {
       return {
         state,
         ...((this.#idleWrites ?? 0) >= SUSPICIOUS && { keepsNothing: true }),
+        ...((this.#unanswered?.size ?? 0) > 0 && { owesFirstAnswer: true }),
         ...(this.#stored && { stored: this.#stored }),
       };
     const forMs = this.#options.clock.monotonicMs() - this.#startedMs;
@@ -223,9 +226,15 @@ export class ProgramHealth {
     return INTERRUPTED_MS;
   }
 
+  /** Only the answer to one of these requests will show that the code of the program works. */
+  awaitsFirstAnswer(requests: ReadonlySet<unknown>): void {
+    this.#unanswered = requests;
+  }
+
   /** Call it with the status of each answer to a client. */
   heard(status: number, mayWrite: boolean): void {
     this.answers += 1;
+    this.#unanswered = null;
     if (mayWrite) this.#failedWrites.heard(status);
   }
 

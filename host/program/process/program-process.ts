@@ -81,6 +81,8 @@ export class ProgramProcess {
   readonly #watcher: ChildProcess;
   readonly #watcherEnded: Promise<unknown>;
   readonly #outputEnded: Promise<unknown>;
+  /** Whether only its runtime or its web server has answered the host, and not its own code. */
+  isUnproven = false;
   #isForeign = false;
 
   static async start(options: ProgramOptions): Promise<ProgramProcess> {
@@ -130,6 +132,7 @@ export class ProgramProcess {
       const asking = askProgram({ port, limitMs: ANSWER_MS, clock: this.#options.clock, onAsked });
       const answer = await Promise.race([asking, ended]);
       this.#isForeign = answer === "foreign";
+      this.isUnproven = answer !== "ready";
       if (answer === "ready" || answer === "busy" || answer === "runtime")
         return await Promise.race([this.backends.ready(), ended]);
       await sleep(this.#options.clock, LOOK_MS);
