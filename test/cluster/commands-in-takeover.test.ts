@@ -26,3 +26,13 @@ test("checkpoint names the way out if a maintenance keeps the standbys from taki
   await nodes.signal(await nodes.served(), "SIGKILL");
   await expect(nodes.command("checkpoint")).rejects.toThrow("Run hotspare failover --pool main");
 });
+
+test("jobs waits for a takeover that is due, and gets its answer from the next primary", async () => {
+  const primary = await nodes.served();
+  await nodes.signal("proxy-1", "SIGSTOP");
+  await nodes.signal(primary, "SIGKILL");
+  const asked = expect(nodes.command("jobs", "--pause", "mail")).rejects.toThrow("pool main has no jobs");
+  await nodes.output("status");
+  await nodes.signal("proxy-1", "SIGCONT");
+  await asked;
+});

@@ -1,4 +1,4 @@
-/** Asks the primary of a pool, and the next one if the pool moves meanwhile. Only for requests that may be repeated. */
+/** Asks the primary of a pool, and the next one if the pool moves meanwhile. */
 import { sleep } from "../../../shared/clock.ts";
 import { isHotspareError } from "../../../shared/errors.ts";
 import { maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
@@ -18,10 +18,20 @@ import {
 const MOST_ATTEMPTS = 5;
 const LOOK_MS = 100;
 
+/** The host has certainly done nothing. */
+const REFUSALS: ReadonlySet<string> = new Set(["HS_NOT_PRIMARY", "HS_NOT_APPLIED"]);
+
+interface Asked {
+  readonly pool: PoolId;
+  readonly snapshot: ClusterSnapshot;
+  /** Whether the request must not take effect twice. */
+  readonly isOnce?: boolean;
+}
+
 /** @throws {HotspareError} errors of `ask`, HS_POOL_UNSERVED, HS_UNREACHABLE. */
 export async function askPrimary<T>(
   client: ClusterClient,
-  { pool, snapshot }: { readonly pool: PoolId; readonly snapshot: ClusterSnapshot },
+  { pool, snapshot, isOnce = false }: Asked,
   ask: (primary: ServingHost) => Promise<T>,
 ): Promise<T> {
   const epochOf = ({ report }: ServingHost): number | undefined => poolEntryIn(report, pool)?.fence?.epoch;
@@ -31,6 +41,7 @@ export async function askPrimary<T>(
       return await ask(primary);
     } catch (error) {
       if (!isHotspareError(error) || !error.retry || asked === MOST_ATTEMPTS) throw error;
+      if (isOnce && !REFUSALS.has(error.code)) throw error;
       // The control thread of a host learns a moment later than its pool that the term has ended.
       await sleep(client.clock, asked * LOOK_MS);
       const next = servingHost(await awaitTakeover(client, pool, await client.snapshot()), pool);

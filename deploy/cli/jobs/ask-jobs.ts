@@ -5,7 +5,8 @@ import type { WorkerCall } from "../../../host/app/workers/worker-messages.ts";
 import type { HostConfig } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { servingHost, type ClusterClient } from "../cluster/cluster-client.ts";
+import { askPrimary } from "../cluster/ask-primary.ts";
+import type { ClusterClient } from "../cluster/cluster-client.ts";
 
 const TIMEOUT_MS = 15_000;
 
@@ -22,12 +23,11 @@ export async function write(
   return done.value;
 }
 
-const primaryOf = async (client: ClusterClient, pool: PoolId): Promise<HostConfig> =>
-  servingHost(await client.requireSnapshot(), pool).host;
-
 /** Finds the primary each time, because the pool may move between two calls. */
-export const send = async (client: ClusterClient, pool: PoolId, call: WorkerCall): Promise<unknown> =>
-  await ask(client, { pool, primary: await primaryOf(client, pool) }, call);
+export async function send(client: ClusterClient, pool: PoolId, call: WorkerCall): Promise<unknown> {
+  const asked = { pool, snapshot: await client.requireSnapshot(), isOnce: call.type === "write" };
+  return await askPrimary(client, asked, ({ host }) => ask(client, { pool, primary: host }, call));
+}
 
 /** @throws {HotspareError} HS_USAGE if the pool has no jobs, HS_POOL_UNSERVED, HS_UNREACHABLE. */
 export async function ask(

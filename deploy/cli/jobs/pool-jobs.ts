@@ -5,7 +5,8 @@ import { JOB_TIME, WALL_TIME } from "../../../host/app/jobs/tables/commit-values
 import { deleteJobs, retryJobs as retry, stopJobs as stop } from "../../../host/app/jobs/tables/job-statements.ts";
 import type { Row } from "../../../host/store/sqlite/db.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
-import { servingHost, type ClusterClient } from "../cluster/cluster-client.ts";
+import { askPrimary } from "../cluster/ask-primary.ts";
+import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { ask, reading, send, write } from "./ask-jobs.ts";
 import { requireKnown } from "./job-names.ts";
 import { jobProblems } from "./job-problems.ts";
@@ -44,9 +45,12 @@ const AT_ONCE = 1000;
 /** @throws {HotspareError} HS_USAGE if the pool has no jobs, HS_POOL_UNSERVED, HS_UNREACHABLE. */
 export async function readJobs(client: ClusterClient, pool: PoolId): Promise<PoolJobs> {
   const snapshot = await client.requireSnapshot();
-  const { host: primary } = servingHost(snapshot, pool);
   const call = { type: "read", consistency: "local", queries: [COUNT_JOBS, LIMITED, ISOLATED] } as const;
-  const [rows = [], ...named] = (await ask(client, { pool, primary }, call)) as readonly [
+  const { primary, found: counted } = await askPrimary(client, { pool, snapshot }, async ({ host }) => ({
+    primary: host,
+    found: await ask(client, { pool, primary: host }, call),
+  }));
+  const [rows = [], ...named] = counted as readonly [
     (readonly JobCounts[])?,
     ...(readonly { readonly name: string }[])[],
   ];
