@@ -361,3 +361,13 @@ test("the cure for an old application comes after that for a pool which only the
     /^first correct why an entry fails in pool late/,
   );
 });
+
+test("no cure for a vault without a free byte sends people to its mount", () => {
+  const reason = "The vault is full: ENOSPC: no space left on device";
+  const probe = { ok: false, ageMs: 60_000, latencyMs: 0, reason };
+  const hosts = [primary, standby].map((host) => ({ ...host, report: report({ probe }) }));
+  const vault = { ...facts().vault, unfit: reason };
+  const found = JSON.stringify(diagnose(facts({ hosts, vault })));
+  expect(found).toContain("free space and inodes");
+  expect(found).not.toContain("check the share");
+});

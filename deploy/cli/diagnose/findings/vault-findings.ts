@@ -153,7 +153,7 @@ function fitness({ unfit, directory }: Seen, { own }: DoctorFacts): readonly Fin
     : command === undefined
       ? isBucket(directory)
         ? BUCKET_CURE
-        : "check the share: hard links, sync, space, permissions"
+        : shareCure(unfit, "check the share: hard links, sync, space, permissions")
       : `run ${command}`;
   return [passingError(SUBJECT, `${directory}: ${problem}`, mend, { states: [...own].map(trouble.unmounted) })];
 }
@@ -274,6 +274,12 @@ export function vaultCure({ members, config }: DoctorFacts, ofShare: string): st
   const ofStrangers = strangers.length > 0 ? membersRemark(members).mend : null;
   return ofStrangers ?? `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
 }
+
+/** Returns what lets hosts write to a share again that has refused for this reason. */
+export const shareCure = (reason: string, otherwise: string): string =>
+  /The vault is full|ENOSPC|EDQUOT/.test(reason)
+    ? "free space and inodes on the disk of the vault, but delete nothing in its folder"
+    : otherwise;
 
 const MADE_BELOW =
   ". If init ran before the share was mounted, the vault lies below the mount on that machine: stop the hosts, and move its files into the share";
