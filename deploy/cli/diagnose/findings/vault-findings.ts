@@ -264,9 +264,11 @@ export const memberFindings = (facts: DoctorFacts): readonly FindingLine[] =>
  * Returns what brings a vault back that hosts cannot reach: its share, its bucket, or the members on whose disks it lies. @param ofShare
  * the advice for a vault in a folder
  */
-export function vaultCure({ members, config }: DoctorFacts, ofShare: string): string {
+export function vaultCure(facts: DoctorFacts, ofShare: string): string {
+  const { members, config } = facts;
+  const reasons = respondingHosts(facts).map(({ report }) => report.probe.reason);
   if (isBucket(config.vault.directory)) return BUCKET_CURE;
-  if (members.length === 0) return ofShare;
+  if (members.length === 0) return shareCure(reasons.join(" "), ofShare);
   const strangers = strangersHere(members);
   const missing = members.filter((one) => one.state !== "votes" && !strangers.includes(one)).map(({ id }) => id);
   if (missing.length > 0) return `bring the missing members of the vault back: ${missing.join(" and ")}`;
@@ -276,7 +278,7 @@ export function vaultCure({ members, config }: DoctorFacts, ofShare: string): st
 }
 
 /** Returns what lets hosts write to a share again that has refused for this reason. */
-export const shareCure = (reason: string, otherwise: string): string =>
+const shareCure = (reason: string, otherwise: string): string =>
   /The vault is full|ENOSPC|EDQUOT/.test(reason)
     ? "free space and inodes on the disk of the vault, but delete nothing in its folder"
     : otherwise;

@@ -12,7 +12,7 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { STALLED_MS } from "./pool-findings.ts";
-import { shareCure, vaultCure } from "./vault-findings.ts";
+import { vaultCure } from "./vault-findings.ts";
 import { isOnlyStarting } from "../../../../shared/wire/vault-outage.ts";
 
 const SUBJECT = "hosts and vault";
@@ -56,7 +56,7 @@ function withoutVault(away: readonly Responding[], isEach: boolean, facts: Docto
   const names = away.map(({ host }) => host.id).join(", ");
   const [reason, command] = away.flatMap(({ report }) => report.probe.reason ?? [])[0]?.split(CURE) ?? [];
   const text = `${names} cannot write to the vault${reason === undefined ? "" : `: ${reason}`}`;
-  const ofShare = shareCure(reason ?? "", "check the share, and whether it is mounted on their machines");
+  const ofShare = "check the share, and whether it is mounted on their machines";
   const cure = command === undefined ? vaultCure(facts, ofShare) : `run ${command}`;
   const advice = `${cure}; they go on by themselves then`;
   return underOne(passingError(SUBJECT, text, advice, isEach ? { states: [trouble.vault] } : {}), findings);
