@@ -9,6 +9,8 @@ import type { HostReport, PoolReport } from "./reports.ts";
 
 /** An entry of the application's schema that the rows of the pool break, as the reason of a host that cannot take over. */
 export const ENTRY_FAILED = /Cannot apply the schema entry/;
+/** The same for an entry of the pool that the application lacks. */
+export const ENTRY_UNKNOWN = /which this application does not know/;
 
 /** A host that has not opened the pool yet, as the same reason. */
 export const STARTING = /^it is starting/;

@@ -105,6 +105,8 @@ test("standbys say that an entry does not suit the rows, while the old applicati
   await written(writers);
   expect(await nodes.primary()).toBe(first);
   await expect(nodes.command("switchover")).rejects.toThrow(/wrong.*UNIQUE constraint failed: documents\.space/);
+  const standby = (await nodes.status()).pools[0]?.standbys[0]?.host ?? "";
+  await expect(nodes.command("node", "online", standby)).rejects.toThrow(/is online, but cannot take over.*UNIQUE/);
   await written(writers);
   await writers.stop();
   expect(writers.failures).toEqual([]);

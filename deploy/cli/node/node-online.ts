@@ -1,4 +1,8 @@
 /** `hotspare node online`: brings an offline node back, and waits until a host has caught up. */
+import type { Config } from "../../../shared/config/settings/config.ts";
+import { HotspareError } from "../../../shared/errors.ts";
+import { ENTRY_FAILED, ENTRY_UNKNOWN } from "../../../shared/wire/eligibility.ts";
+import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { catchUpStatus } from "./catch-up.ts";
 import { decideNode, NODE, onNode, PATIENCE_MS } from "./node-operation.ts";
@@ -31,16 +35,27 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
     const isSilent = look.snapshot.hosts.some(({ host, report }) => host.id === id && report === null);
     if (isSilent) return outcome("down", `${id} may take part again, but does not answer. Start it`);
     if (!options.wait || look.state.kind === "proxy") return outcome("in transition", `${id} is coming back`);
-    let tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
+    const tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
+    let hasTold = false;
     const hasCaughtUp = ({ snapshot }: NodeSnapshot): boolean => {
       const lack = catchUpStatus(client.config, id, snapshot);
-      if (lack !== null && context.clock.monotonicMs() >= tellAtMs) {
-        tellAtMs = Number.POSITIVE_INFINITY;
-        context.warn(`${id} is online, but cannot take over yet: ${lack}`);
-      }
-      return lack === null;
+      if (lack === null || context.clock.monotonicMs() < tellAtMs) return lack === null;
+      const message = `${id} is online, but cannot take over yet: ${lack}`;
+      if (needsPerson(client.config, id, snapshot))
+        throw new HotspareError("HS_OPERATION_BUSY", { what: id, first: lack }, { message });
+      if (!hasTold) context.warn(message);
+      hasTold = true;
+      return false;
     };
     const { state } = await node.waitUntil(hasCaughtUp, `${id} is coming back`, context);
     return outcome(state.state, `${id} is back as ${state.role}, and has caught up`);
   },
 };
+
+/** Whether the host has caught up as far as it can: its application does not suit the other pools. */
+const needsPerson = (config: Config, host: string, snapshot: ClusterSnapshot): boolean =>
+  config.pools.every((pool) => {
+    const unfit = poolEntryAt(snapshot, host, pool.id)?.unfit ?? "";
+    const isStuck = ENTRY_FAILED.test(unfit) || ENTRY_UNKNOWN.test(unfit);
+    return isStuck || catchUpStatus({ ...config, pools: [pool] }, host, snapshot) === null;
+  });

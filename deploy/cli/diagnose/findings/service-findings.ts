@@ -8,7 +8,13 @@ import {
   soleHostOf,
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
-import { ENTRY_FAILED, ineligibilityOf, maxLagMsOf, vaultProblemOf } from "../../../../shared/wire/eligibility.ts";
+import {
+  ENTRY_FAILED,
+  ENTRY_UNKNOWN,
+  ineligibilityOf,
+  maxLagMsOf,
+  vaultProblemOf,
+} from "../../../../shared/wire/eligibility.ts";
 import { UNUSABLE_FOLDER } from "../../../../shared/wire/program-report.ts";
 import { stuckAtOf } from "../../../../shared/wire/stranded.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
@@ -24,7 +30,6 @@ import {
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { viewLines } from "./view-lines.ts";
 
-const ENTRY_UNKNOWN = /which this application does not know/;
 const SUBJECT = "pools";
 /** More than the limit of a caught-up standby. */
 const FAR_BEHIND_MS = 3000;
