@@ -217,8 +217,9 @@ const healthOf = (host: NodeId, body: HostReport): HostHealth => ({
 function placeText(pool: PoolId, able: readonly HostHealth[], at: number, { config, carriers }: Course): string {
   const [own, before] = [able[at], able[at - 1]];
   const slot = slotOf(own, pool);
-  const failure = failureText(entryOf(own, pool), "there");
-  if (failure !== null) return before === undefined ? `the first, although ${failure}` : failure;
+  const entry = entryOf(own, pool);
+  const doubt = failureText(entry, "there") ?? entry?.shortage ?? entry?.untried ?? null;
+  if (doubt !== null) return before === undefined ? `the first, although ${doubt}` : doubt;
   if (before === undefined) return `the first: it has applied slot ${slot}`;
   if (own?.report && isQuarantined(own.report.body)) return "it distrusts its own clock";
   const { maxLagMs } = failoverSettings(config);
