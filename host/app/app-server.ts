@@ -237,9 +237,11 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
       return handler.call(this, request, reply);
     };
   });
-  fastify.addHook("onError", (request, _reply, _error, done) => {
+  fastify.addHook("onError", (request, _reply, error, done) => {
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
+    // That is what a handler throws which takes a promise for its result.
+    if (scope !== null && error instanceof TypeError) slips.unused(scope.calls.unawaited, request);
     done();
   });
   // Also records errors of files and of calls without a scope: a proxy must learn that it may send the request

@@ -100,6 +100,11 @@ export class PoolCalls {
     return this.#unused.size === 0 ? [] : [...this.#unused].filter((call) => !this.#running.has(call)).map(slipOf);
   }
 
+  /** The same, with those that still run. */
+  get unawaited(): readonly Slip[] {
+    return [...this.#unused].map(slipOf);
+  }
+
   track<Value>(
     call: string,
     run: () => Promise<Value>,

@@ -44,6 +44,10 @@ export default (async (app, { pool }) => {
     await pool.write(request, (db) => db.exec("insert into t (name) values ('told')"));
     return {};
   });
+  app.post("/promised", async (request) => {
+    const written = pool.write(request, add("promised")) as unknown as { value: { changes: number } };
+    return written.value.changes;
+  });
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));
     return "ok";

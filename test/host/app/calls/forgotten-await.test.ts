@@ -71,6 +71,13 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
+it("the log names the missing `await` if the handler fails because it takes the promise for the result", async () => {
+  expect(await post("/promised")).toBe("500");
+  await until(() => logged.some(({ msg }) => msg === "a request failed"));
+  const unused = logged.find(({ msg }) => msg.startsWith("an application did not await"));
+  expect(unused?.place).toContain(placeOf("/promised", "pool.write"));
+});
+
 it("the calls of a listener do not belong to the request whose commit it hears of", async () => {
   expect(await post("/heard")).toBe("200");
   await until(async () => (await names()).includes("heard"));
