@@ -31,8 +31,8 @@ test("jobs waits for a takeover that is due, and gets its answer from the next p
   const primary = await nodes.served();
   await nodes.signal("proxy-1", "SIGSTOP");
   await nodes.signal(primary, "SIGKILL");
-  const asked = expect(nodes.command("jobs", "--pause", "mail")).rejects.toThrow("pool main has no jobs");
+  const asked = nodes.output("jobs", "--pause", "mail", "--new");
   await nodes.output("status");
   await nodes.signal("proxy-1", "SIGCONT");
-  await asked;
+  expect(await asked).toContain("mail");
 });
