@@ -104,7 +104,7 @@ async function run(file: string, options: ImportOptions, context: CommandContext
     const isRefused = isHotspareError(error) && ["HS_IMPORT_REFUSED", "HS_SCHEMA_REFUSED"].includes(error.code);
     if (isRefused && !options.json && (options.app ?? pool.app) === SPACES)
       context.warn(
-        `Pool ${id} runs spaces, the default application. If the file is of your own, first ${giveApp(config, id, "./app.ts")}.`,
+        `Pool ${id} runs spaces, the default application. If the file is of your own, first ${giveApp(config, id, "./app.ts")}. If a host has served ${id} already, choose another id.`,
       );
     const lines = isRefused && !options.json ? problems.flatMap(problemLines) : [];
     if (lines.length > 0)
