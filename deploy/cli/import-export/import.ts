@@ -35,6 +35,7 @@ import { leftOutTables } from "./match-tables.ts";
 import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
 import { SourceFile } from "./source-file.ts";
+import { MAY_DIFFER } from "./changed-meaning.ts";
 import { findProblems, suggestSchema, type SchemaProblem, type SuggestedEntry } from "./suggest-schema.ts";
 import { voidEntries } from "./void-entries.ts";
 import { Spinner } from "../terminal/spinner.ts";
@@ -98,6 +99,7 @@ async function run(file: string, options: ImportOptions, context: CommandContext
     if (!options.json && source.caution !== null) context.warn(source.caution);
     const host = findHost(config, options.host ?? (await hostHere(config, pool, context.clock)));
     const app = await loadApp(appName(options.app ?? pool.app), dirname(config.file));
+    if (!options.json) for (const line of unmended(problems, source, app.schema)) context.warn(line);
     await importInto({ config, pool, host, app }, source, { ...options, without }, context);
   } catch (error) {
     // They may explain a refusal. If the import succeeds, the application has mended them.
@@ -211,9 +213,25 @@ function printSchema(file: string, options: ImportOptions, { print, warn }: Comm
   }
   if (json) return print(JSON.stringify({ problems, schema }));
   if (source.caution !== null) warn(source.caution);
+  // People redirect the output into a file.
+  const open = problems.filter(({ suggestion }) => suggestion === null).map(({ type, name }) => `${type} ${name}`);
+  if (open.length > 0)
+    warn(`Change these by hand, as the comments of the output say: ${[...new Set(open)].join(", ")}`);
   const entries = schema.map(({ id, sql }) => `  { id: ${JSON.stringify(id)}, sql: ${JSON.stringify(sql)} },`);
   const lines = problems.flatMap(problemLines).map((line) => `// ${line.replaceAll("\n", " ")}`);
   print([...lines, "export const schema = [", ...entries, "];"].join("\n"));
+}
+
+/** Views and triggers that would silently work in another way, and that the application has as the file has them. */
+function unmended(
+  problems: readonly SchemaProblem[],
+  source: SourceFile,
+  schema: readonly SchemaEntry[],
+): readonly string[] {
+  const kept = source.definitions().filter(({ sql }) => schema.some((entry) => entry.sql.includes(sql)));
+  return problems
+    .filter(({ name, reason }) => reason.startsWith(MAY_DIFFER) && kept.some((one) => one.name === name))
+    .flatMap(problemLines);
 }
 
 const problemLines = ({ type, name, reason, suggestion }: SchemaProblem): readonly string[] => [

@@ -4,7 +4,7 @@
  */
 import { DatabaseSync } from "node:sqlite";
 import { reasonOf } from "../../../shared/errors.ts";
-import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { bareSql, foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
 import type { SchemaProblem } from "./suggest-schema.ts";
 
@@ -38,21 +38,21 @@ export function mendTriggers(
   });
 }
 
-/** Compiles the trigger, with each event that may fire it. */
+/** Compiles the trigger, with the event that fires it. A view refuses other events. */
 function failureOf(trigger: string, table: string, tables: readonly string[]): string | null {
   const database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
   try {
     for (const sql of tables) database.exec(sql);
     database.exec(trigger);
     const into = quoteName(table);
-    const [first] = columnsOf(database, table).filter(({ isGenerated }) => !isGenerated);
-    const column = quoteName(first?.name ?? "rowid");
-    for (const event of [
-      `insert into ${into} default values`,
-      `delete from ${into}`,
-      `update ${into} set ${column} = 1`,
-    ])
-      database.prepare(event);
+    const columns = columnsOf(database, table).filter(({ isGenerated }) => !isGenerated);
+    const statements: Readonly<Record<string, string>> = {
+      INSERT: `insert into ${into} default values`,
+      DELETE: `delete from ${into}`,
+      UPDATE: `update ${into} set ${columns.map(({ name }) => `${quoteName(name)} = 1`).join(", ")}`,
+    };
+    const [event = ""] = /\b(?:INSERT|DELETE|UPDATE)\b/.exec(bareSql(trigger)) ?? [];
+    database.prepare(statements[event] ?? "");
     return null;
   } catch (error) {
     return reasonOf(error);

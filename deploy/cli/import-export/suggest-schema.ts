@@ -7,6 +7,7 @@ import { reasonOf } from "../../../shared/errors.ts";
 import { SqliteConnection } from "../../../host/store/sqlite/connection.ts";
 import { findViolations } from "../../../host/store/schema/schema-rules.ts";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
 import { mendTriggers } from "./mend-triggers.ts";
 import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
 
@@ -30,15 +31,23 @@ export function findProblems(source: SourceFile, without: readonly string[] = []
   const problems = [...own, ...findOrphans(definitions, own)];
   const refused = new Set(problems.map(({ type, name }) => `${type} ${name}`));
   const triggers = definitions.filter(({ type, name }) => type === "trigger" && !refused.has(`trigger ${name}`));
-  return [...problems, ...mendTriggers(source, triggers, tablesWith(source, definitions, own))];
+  const tables = tablesWith(source, definitions, own);
+  const mended = mendTriggers(source, triggers, tables);
+  for (const { name, suggestion } of mended) if (suggestion === null) refused.add(`trigger ${name}`);
+  const doubts = definitions.flatMap((definition) => {
+    const { type, name } = definition;
+    const reason = refused.has(`${type} ${name}`) ? null : changedMeaning(definition, tables);
+    return reason === null ? [] : [{ type, name, reason, suggestion: null }];
+  });
+  return [...problems, ...mended, ...doubts];
 }
 
-/** The tables and views with the suggestions applied, and the names of those that get a column for their key. */
+/** The tables and views with the suggestions applied, and those whose key changes. */
 function tablesWith(
   source: SourceFile,
   definitions: readonly Definition[],
   problems: readonly SchemaProblem[],
-): { readonly widened: readonly string[]; readonly tables: readonly string[] } {
+): ChangedTables & { readonly tables: readonly string[] } {
   const changed = new Map(
     problems.flatMap(({ type, name, suggestion }) =>
       type === "table" && suggestion !== null ? [[name, suggestion] as const] : [],
@@ -48,23 +57,30 @@ function tablesWith(
   const kept = definitions.filter(({ type, name }) => (type === "table" || type === "view") && !refused.has(name));
   return {
     widened: [...changed.keys()].filter((name) => getsNumber(source, name)),
+    uncollated: [...changed.keys()]
+      .filter((table) => !getsNumber(source, table) && collatedKey(source, table) !== null)
+      .map((table) => ({ table, key: keyOf(source, table) })),
     tables: kept.map(({ type, name, sql }) => (type === "table" ? changed.get(name) : undefined) ?? sql),
   };
 }
 
 function ownProblems(source: SourceFile, definitions: readonly Definition[]): readonly SchemaProblem[] {
   return definitions.flatMap((definition) => {
-    const reason = violationOf(source, definition.sql, definition) ?? unwritten(definition, definitions);
+    const reason =
+      violationOf(source, definition.sql, definition) ??
+      unwritten(definition, definitions) ??
+      misdirected(source, definition);
     if (reason === null) return [];
     const suggestion = definition.type === "table" && !isVirtual(definition) ? suggestTable(source, definition) : null;
     const { type, name } = definition;
-    const isCompared = suggestion !== null && collatedKey(source, name) !== null && !isReferenced(source, name);
-    const advice = isCompared ? COMPARE : "";
+    const isCollated = suggestion !== null && collatedKey(source, name) !== null;
+    const advice = isCollated ? (isReferenced(source, name) ? NUMBERED : COMPARE) : "";
     return [{ type, name, reason: `${reason}${advice}`, suggestion }];
   });
 }
 
-const INSERTS = /\binto\s*("(?:[^"]|"")*"|'(?:[^']|'')*'|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+)/gi;
+const NAME = /"(?:[^"]|"")*"|'(?:[^']|'')*'|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+/.source;
+const INSERTS = new RegExp(String.raw`\binto\s*(${NAME})`, "gi");
 
 const unquoted = (name: string): string =>
   /^["'`[]/.test(name) ? name.slice(1, -1).replaceAll(name.charAt(0).repeat(2), name.charAt(0)) : name;
@@ -176,17 +192,38 @@ function addOtherTables(database: DatabaseSync, source: SourceFile, trigger: Pic
 }
 
 function suggestTable(source: SourceFile, definition: Definition): string | null {
-  const columns = columnsOf(source.database, definition.name);
-  const key = columns.filter(({ pk }) => pk > 0).map(({ name }) => name);
-  const plain = definition.sql
+  const key = keyOf(source, definition.name);
+  const plain = withReferredColumns(source, definition.sql)
     .replaceAll(/\s+(?:not\s+)?deferrable\s+initially\s+deferred\b/gi, "")
     .replaceAll(/\s+on\s+conflict\s+(?:rollback|replace|ignore)\b/gi, "");
   const sql = getsNumber(source, definition.name)
-    ? withRowid(key.length === 0 ? plain : withUniqueKey(plain), columns)
+    ? withRowid(key.length === 0 ? plain : withUniqueKey(plain), source)
     : withStrictKey(plain, key, (column) => missingType(source, definition.name, column)) +
       indexOfKey(source, definition);
   return sql !== null && violationOf(source, sql, definition) === null ? sql : null;
 }
+
+const keyOf = ({ database }: SourceFile, table: string): readonly string[] =>
+  columnsOf(database, table)
+    .filter(({ pk }) => pk > 0)
+    .toSorted((one, other) => one.pk - other.pk)
+    .map(({ name }) => name);
+
+/** A literal, or a foreign key with its table and the parenthesis of its columns. */
+const REFERENCES = new RegExp(String.raw`--[^\n]*|'(?:[^']|'')*'|\breferences\b\s*(${NAME})(\s*\()?`, "gi");
+
+/** A foreign key without columns means the primary key of its table, also if that is a new one. */
+const withReferredColumns = (source: SourceFile, sql: string): string =>
+  sql.replaceAll(REFERENCES, (whole, name?: string, columns?: string) => {
+    if (name === undefined || columns !== undefined) return whole;
+    const key = keyOf(source, unquoted(name));
+    return key.length > 0 && getsNumber(source, unquoted(name)) ? `${whole} (${key.map(quoteName).join(", ")})` : whole;
+  });
+
+const misdirected = (source: SourceFile, { type, sql }: Definition): string | null =>
+  type === "table" && withReferredColumns(source, sql) !== sql
+    ? "it must name the columns that it refers to, because their table gets a new key"
+    : null;
 
 /** Whether rows of other tables name rows of this one by its key. SQLite compares them by the collation of that key. */
 const isReferenced = ({ database }: SourceFile, table: string): boolean =>
@@ -214,6 +251,8 @@ function withUniqueKey(sql: string): string {
 }
 
 const PRIMARY_KEY = /\bprimary\s+key\b(?:\s+(?:asc|desc)\b)?/i;
+
+const NUMBERED = ". Other rows refer to its key with a collation, so that key stays unique beside a new one";
 
 const COMPARE =
   ". The added index keeps keys from differing only in what the collation ignores; queries need the same COLLATE to find them";
@@ -245,11 +284,12 @@ function indexOfKey(source: SourceFile, { name }: Definition): string {
 
 /**
  * Turns the file's rowids into a real key column, which `hotspare import` fills. It counts, so that no new row gets
- * the id of a deleted one.
+ * the id of a deleted one. Its name is new in the file: in a subquery it would hide a column of another table.
  */
-function withRowid(sql: string, columns: readonly { readonly name: string }[]): string | null {
-  const name = ["id", "row_id", "row_number"].find(
-    (free) => !columns.some((column) => column.name.toLowerCase() === free),
+function withRowid(sql: string, source: SourceFile): string | null {
+  const definitions = source.definitions();
+  const name = ["id", "row_id", "row_key", "imported_row_id"].find(
+    (free) => !definitions.some((other) => mentions(other.sql, free)),
   );
   return name === undefined ? null : sql.replace("(", `(${name} integer primary key autoincrement, `);
 }
@@ -282,7 +322,10 @@ const COLUMN_NAME = /^\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+)/;
 const withoutCollation = (part: string): string => part.replaceAll(/\s+collate\s+["`[]?\w+["`\]]?/gi, "");
 
 function strictColumn(part: string): string {
-  const binary = withoutCollation(part).replace(/(?<=\S\s+)(?:big|small)?serial(?=\s+primary\s+key\b)/i, "integer");
+  const binary = withoutCollation(part).replace(
+    /(?<=\S\s+)(?:(?:big|small)?serial|\w*int\w*\s+auto_increment)(?=\s+primary\s+key\b)/i,
+    "integer",
+  );
   if (/\bnot\s+null\b/i.test(binary) || /\binteger\s+primary\s+key\b/i.test(binary)) return binary;
   const [, name = "", rest = ""] =
     /^(\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|\w+)(?:\s+\w+(?:\s*\([\d\s,]*\))?)??)((?:\s+(?:primary|unique|check|default|references|collate|constraint)\b[\s\S]*|\s*(?:\)[\s\S]*)?))$/i.exec(

@@ -498,7 +498,7 @@ describe("hotspare import --schema", () => {
     const db = new DatabaseSync(":memory:");
     for (const { sql } of schema) db.exec(sql);
     db.exec("insert into orders values (7)");
-    expect(db.prepare("select id, ip, at from visits").all()).toEqual([{ id: 1, ip: "trigger", at: "7" }]);
+    expect(db.prepare("select row_id as id, ip, at from visits").all()).toEqual([{ id: 1, ip: "trigger", at: "7" }]);
     db.close();
   });
 
@@ -542,7 +542,7 @@ describe("hotspare import --schema", () => {
     for (const entry of schema) db.exec(entry.sql);
     db.exec("insert into customers (email, name) values ('Ann@Example.org', 'Ann')");
     db.exec(`insert into "order items" (email) values ('ann@example.org')`);
-    expect(db.prepare("select id, name from customers where email = 'ANN@example.org'").get()).toEqual({
+    expect(db.prepare("select row_id as id, name from customers where email = 'ANN@example.org'").get()).toEqual({
       id: 1,
       name: "Ann",
     });
@@ -570,7 +570,7 @@ describe("hotspare import --schema", () => {
     const db = new DatabaseSync(":memory:");
     for (const entry of schema) db.exec(entry.sql);
     db.exec("insert into orders values (7, 'x'); delete from orders");
-    expect(db.prepare("select ip, at from visits order by id").all()).toMatchObject([
+    expect(db.prepare("select ip, at from visits order by row_id").all()).toMatchObject([
       { ip: "named", at: null },
       { ip: "trigger", at: "7" },
       { ip: "named", at: null },
@@ -656,7 +656,7 @@ describe("hotspare import --schema", () => {
     };
     expect(problems.map(({ name, suggestion }) => [name, suggestion])).toEqual([
       ["b", "CREATE TABLE b (name text not null primary key, a references a (id))"],
-      ["c", "CREATE TABLE c (id integer primary key autoincrement, x, y)"],
+      ["c", "CREATE TABLE c (row_id integer primary key autoincrement, x, y)"],
       [
         "d",
         'CREATE TABLE d ("the key" text not null, n int not null, primary key ("the key", n)); ' +

@@ -1,0 +1,32 @@
+/** Finds views and triggers that still run with the suggested tables, but may give other results than in the file. Pure. */
+import { bareSql, foldName, withoutComments } from "../../../host/store/sqlite/sql-tokens.ts";
+import type { Definition } from "./source-file.ts";
+
+export interface ChangedTables {
+  /** They get a column for their key. */
+  readonly widened: readonly string[];
+  /** The columns of their key lose a collation. */
+  readonly uncollated: readonly { readonly table: string; readonly key: readonly string[] }[];
+}
+
+export const MAY_DIFFER = "it may give other results, because";
+
+const ALL_COLUMNS = /(?:\bSELECT|\bDISTINCT|\bALL|[,.]) ?\*|\bNATURAL\b/;
+
+/** Returns why; `null`: it means the same. */
+export function changedMeaning({ type, sql }: Definition, { widened, uncollated }: ChangedTables): string | null {
+  if (type !== "view" && type !== "trigger") return null;
+  const wider = ALL_COLUMNS.test(bareSql(sql)) ? widened.filter((table) => mentions(sql, table)) : [];
+  if (wider.length > 0)
+    return `${MAY_DIFFER} * and NATURAL include the new key of ${wider.join(", ")}; name the columns instead`;
+  const compared = uncollated.find(({ table, key }) => mentions(sql, table) && key.some((name) => mentions(sql, name)));
+  return compared === undefined
+    ? null
+    : `${MAY_DIFFER} the key of ${compared.table} loses its collation; add COLLATE where it compares or sorts that key`;
+}
+
+/** Whether the name stands in the statement, with or without quotes. */
+export function mentions(sql: string, name: string): boolean {
+  const parts = foldName(withoutComments(sql)).split(foldName(name));
+  return parts.some((after, at) => at > 0 && !/\w$/.test(parts[at - 1] ?? "") && !/^\w/.test(after));
+}

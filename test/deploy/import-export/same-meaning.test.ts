@@ -1,0 +1,70 @@
+/** The suggested schema works as that of the file does, or the command says where it may not. */
+import { DatabaseSync } from "node:sqlite";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { SchemaProblem, SuggestedEntry } from "../../../deploy/cli/import-export/suggest-schema.ts";
+import { PoolOnDisk } from "./pool-on-disk.ts";
+import { makeApp, makeFile } from "./sample-files.ts";
+
+const VISITS = `create table users (id integer primary key, visits); create table visit (user_id);
+  insert into users values (1, 0), (2, 0); insert into visit values (1), (1), (1);`;
+const COUNT = "(select count(*) from visit where user_id = id)";
+const NAMES = "create table users (name text collate nocase primary key); insert into users values ('ann');";
+
+let pool: PoolOnDisk;
+beforeEach(async () => void (pool = await PoolOnDisk.make()));
+afterEach(() => pool.end());
+
+/** Returns the problems that the command leaves to a person, and the warnings of the import. */
+async function importAsSuggested(sql: string): Promise<{ readonly open: readonly string[]; readonly err: string }> {
+  const [file, app] = [pool.path("source.db"), pool.path("app.mjs")];
+  makeFile(file, sql);
+  const { out } = await pool.run("import", file, "--schema", "--json");
+  const { problems, schema } = JSON.parse(out) as { problems: SchemaProblem[]; schema: SuggestedEntry[] };
+  makeApp(app, schema);
+  const { code, err } = await pool.run("import", file, "--app", app);
+  expect({ code, err }).toMatchObject({ code: 0 });
+  return { open: problems.filter(({ suggestion }) => suggestion === null).map(({ name }) => name), err };
+}
+
+test.each([
+  ["a subquery in a view", `${VISITS} create view v as select ${COUNT} as n from users`, "", "select n from v"],
+  ["a join of the application", VISITS, "", "select count(*) from users join visit on user_id = id"],
+  [
+    "a subquery in a trigger",
+    `${VISITS} create trigger t after insert on visit begin update users set visits = ${COUNT}; end`,
+    "insert into visit (user_id) values (1)",
+    "select visits from users",
+  ],
+  [
+    "a trigger of a view",
+    `${VISITS} create view v as select user_id from visit;
+     create trigger t instead of insert on v begin insert into visit values (new.user_id); end`,
+    "insert into v values (2)",
+    "select user_id from visit",
+  ],
+  [
+    "a foreign key without columns",
+    `${NAMES} create table post (n integer primary key, note default 'references users',
+       author text references "Users" on delete cascade); insert into post (author) values ('ann')`,
+    "insert into post (author) values ('ANN')",
+    "select * from post",
+  ],
+])("%s gives the same rows after the import", async (_, sql, change, query) => {
+  expect(await importAsSuggested(sql)).toEqual({ open: [], err: "" });
+  await pool.run("restore", "--to", pool.path("restored.db"));
+  const [before, after] = ["source.db", "restored.db"].map((name) => {
+    using database = new DatabaseSync(pool.path(name));
+    database.exec(change);
+    return database.prepare(query).all();
+  });
+  expect(after).toEqual(before);
+});
+
+test.each([
+  "create table a (x); create table b (x); create view v as select * from a except select * from b",
+  "create table a (x); create table b (x); create view v as select x from a natural join b",
+  `${NAMES} create view v as select count(*) as n from users where name = 'ANN'`,
+])("the import warns that the view may differ in: %s", async (sql) => {
+  const err: unknown = expect.stringContaining("view v: it may give other results");
+  expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });
+});
