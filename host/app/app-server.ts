@@ -41,7 +41,7 @@ import {
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
-import { discard, failIfUnanswered, holdAnswer, isHeld } from "./calls/held-answer.ts";
+import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
@@ -253,6 +253,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   });
   fastify.addHook("onSend", (request, reply, payload, done) => {
     const scope = pool.scopeOf(request);
+    if (scope?.hasThrown === false && followsStream(reply, payload)) return;
     logLateFailure(payload, request, reply);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);

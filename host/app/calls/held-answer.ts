@@ -26,6 +26,14 @@ const held = new WeakMap<FastifyReply, { readonly isError: boolean }>();
 
 export const isHeld = (reply: FastifyReply): boolean => held.has(reply);
 
+const streaming = new WeakSet<FastifyReply>();
+
+/** Whether this is the empty answer that Fastify sends if a handler has sent a stream, and has not returned the reply. */
+export function followsStream(reply: FastifyReply, payload: unknown): boolean {
+  if (payload instanceof Stream || payload instanceof ReadableStream) streaming.add(reply);
+  return payload === undefined && streaming.has(reply);
+}
+
 export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, send }: Answer): void {
   const own = { isError: scope.hasThrown };
   if (held.get(reply)?.isError === own.isError) return discard(payload);

@@ -48,6 +48,7 @@ export default (async (app, { pool }) => {
     const written = pool.write(request, add("promised")) as unknown as { value: { changes: number } };
     return written.value.changes;
   });
+  app.get("/unreturned", async (_request, reply) => void reply.send(createReadStream(import.meta.filename)));
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));
     return "ok";

@@ -78,6 +78,10 @@ it("the log names the missing `await` if the handler fails because it takes the 
   expect(unused?.place).toContain(placeOf("/promised", "pool.write"));
 });
 
+it("a client gets the whole stream of a handler that sends it without `return`", async () => {
+  expect(await (await fetch(`${address}/unreturned`)).text()).toBe(readFileSync(APP, "utf8"));
+});
+
 it("the calls of a listener do not belong to the request whose commit it hears of", async () => {
   expect(await post("/heard")).toBe("200");
   await until(async () => (await names()).includes("heard"));
