@@ -56,7 +56,7 @@ function refusingLine(pool: PoolStatus): FindingLine {
   const isFull = (pool.trouble ?? "").includes("HS_VAULT_FULL");
   const advice = isFull
     ? "free some space in the vault; hosts then accept writes again by themselves"
-    : "see docs/monitoring.md, Writes refused";
+    : "let the host write to the place that this names; it then goes on by itself. See docs/monitoring.md, Writes refused";
   const follows = [isFull ? [trouble.full] : unwritablePrimary(pool)];
   return passingError(SUBJECT, `pool ${pool.id}: ${pool.trouble}`, advice, { follows });
 }

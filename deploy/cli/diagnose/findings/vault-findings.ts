@@ -220,7 +220,7 @@ function space({ space: { freeBytes, freeInodes }, pools }: Seen, { config }: Do
       passingError(
         "space",
         `${text}: hosts reject writes`,
-        `free some space; hosts then accept writes again by themselves. To shorten the journal, first make room for twice the size of the state and ${formatBytes(MIN_BYTES)}${least}. Then run ${command} twice: hosts delete the older part after ${formatDuration(config.cleanDelayMs)}`,
+        `free some ${freeBytes < MIN_BYTES ? "space" : "inodes: delete files on that disk, but none of the vault"}; hosts then accept writes again by themselves. To shorten the journal, first make room for twice the size of the state and ${formatBytes(MIN_BYTES)}${least}. Then run ${command} twice: hosts delete the older part after ${formatDuration(config.cleanDelayMs)}`,
         { states: [trouble.full] },
       ),
     ];
