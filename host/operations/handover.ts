@@ -316,7 +316,8 @@ export class Handover {
 
   /** The takeover may have failed between two orders, so that only the report has the reason. */
   async #whyOutdated(successor: NodeId): Promise<string> {
-    return (await this.#entryAt(successor))?.schemaProblem ?? FENCE_OUTDATED;
+    const entry = await this.#entryAt(successor);
+    return entry?.schemaProblem ?? entry?.unfit ?? FENCE_OUTDATED;
   }
 
   async #entryAt(successor: NodeId): Promise<PoolReport | null> {

@@ -302,7 +302,7 @@ export class ReplicaEffects {
   async #open(call: number): Promise<void> {
     const { store } = this.#options.localState;
     let error: string | null = null;
-    this.#fitness.stop();
+    this.#fitness.begins();
     try {
       store.openForWriting();
       assert(store.head !== null, "a term has a fence");

@@ -19,6 +19,8 @@ export class ReplicaLog {
       this.#log.info({ epoch, owner, slot }, "newest fence");
     }
     if (before.alarm?.reason !== after.alarm?.reason) this.#logAlarm(after);
+    if (before.failedOpening !== after.failedOpening && after.failedOpening)
+      this.#log.warn({ reason: after.failedOpening.reason }, "could not open the pool");
     if (before.unfit !== after.unfit && after.unfit) this.#log.warn({ reason: after.unfit }, "not fit to take over");
   }
 

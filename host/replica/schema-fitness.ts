@@ -50,6 +50,8 @@ export class SchemaFitness {
   #trial: SchemaProcess | null = null;
   #nextTrialMs = Number.POSITIVE_INFINITY;
   #trialMs: number | null = null;
+  /** What was known when the host began to run the entries. */
+  #before: Pick<SchemaFitness, "untried" | "trialMs"> = { untried: null, trialMs: null };
 
   constructor(options: SchemaFitnessOptions) {
     this.#options = options;
@@ -93,9 +95,22 @@ export class SchemaFitness {
     }
   }
 
+  /** The host runs the entries now. Call `failed` if it does not get to their end. */
+  begins(): void {
+    const { untried, trialMs } = this;
+    this.stop();
+    this.#before = { untried, trialMs };
+  }
+
   /** Remembers a failed attempt, if a schema entry was refused: only that fails again, until the rows change. */
   failed(store: Store, error: unknown): void {
-    if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") return;
+    // The entries still wait, and will take as long at the next takeover.
+    this.#trialMs = this.#before.trialMs;
+    if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") {
+      this.#untried = this.#before.untried;
+      if ((this.#untried ?? this.#trialMs) !== null) this.#nextTrialMs = this.#options.clock.monotonicMs();
+      return;
+    }
     // A lack of room ends as soon as there is some.
     this.#remember(store, error === this.#options.room.lack ? null : this.reasonOf(error));
     if (this.#options.start !== null) this.#nextTrialMs = this.#options.clock.monotonicMs() + MIN_PAUSE_MS;
@@ -113,6 +128,7 @@ export class SchemaFitness {
     this.#options.room.stop();
     this.#untried = null;
     this.#trialMs = null;
+    this.#before = { untried: null, trialMs: null };
     this.#nextTrialMs = Number.POSITIVE_INFINITY;
   }
 

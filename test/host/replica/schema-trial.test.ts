@@ -72,6 +72,23 @@ test("a standby is ready only after the first trial of its schema entries, and r
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
 });
 
+test("a host whose entries were interrupted keeps what it knew of them, and tries them again", async () => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  const interrupt = (): void => {
+    fitness.begins();
+    fitness.failed(store, new HotspareError("HS_NOT_PRIMARY", { pool: POOL }));
+    fitness.judge(store);
+  };
+  fitness.judge(store);
+  interrupt();
+  expect(fitness.untried).toContain("still tries");
+  await clock.pass(180_000);
+  asked[1]?.resolve(DONE);
+  await settled();
+  interrupt();
+  expect([fitness.untried, fitness.trialMs, asked.length]).toEqual([null, 180_000, 3]);
+});
+
 test("a standby reports a trial for which the disk has no room, and stays a candidate", async () => {
   const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
   fitness.judge(store);
