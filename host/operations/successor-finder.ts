@@ -2,6 +2,8 @@
 import type { Clock } from "../../shared/clock.ts";
 import type { Config, HostConfig } from "../../shared/config/settings/config.ts";
 import { isQuarantined, maxLagMsOf } from "../../shared/wire/eligibility.ts";
+import { hasLongEntries } from "../../shared/wire/home-order.ts";
+import { entryOf } from "../../shared/wire/pool-entry.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { poolExclusionReason, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import type { HostInstance } from "../core/policy/eligibility-history.ts";
@@ -55,7 +57,8 @@ export class SuccessorFinder {
   /**
    * Returns the hosts to which a pool may move although nothing is wrong here, with their boot ids, best first. A host that
    * distrusts its clock is left out, because the proxies would take the pool from it again. So is one on which the pool's
-   * program failed again and again, because requests would wait for it in vain, and one whose disk is nearly full.
+   * program failed again and again, because requests would wait for it in vain, one whose disk is nearly full, and
+   * one with long schema entries.
    */
   eligible(replies: readonly RankedHost[], pool: PoolId): readonly HostInstance[] {
     return this.rank(replies, pool).flatMap(({ host, report, unfit }) =>
@@ -63,6 +66,7 @@ export class SuccessorFinder {
       report !== null &&
       !isQuarantined(report) &&
       !hasFailedOn({ report }, pool) &&
+      !hasLongEntries(entryOf(report.pools, pool)) &&
       !lacksRoom({ report }, pool)
         ? [{ host, bootId: report.bootId }]
         : [],

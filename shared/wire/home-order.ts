@@ -1,5 +1,5 @@
 /**
- * Where a pool belongs, for a planned takeover as for an unplanned one: where its server runs already, then at the first
+ * Where a pool belongs, for a planned takeover as for an unplanned one: where no long schema entries wait, where its server runs already, then at the first
  * host that the pool's `preferred` names, then where the fewest pools are served. So a pool that just moved need not move
  * again.
  */
@@ -24,8 +24,16 @@ export interface Home {
   readonly load: number;
 }
 
+/** A shorter wait is no reason to keep a new application from its pool. */
+const LONG_ENTRIES_MS = 5000;
+
+/** Whether clients would wait long for new schema entries if this host took over. People choose the moment for that. */
+export const hasLongEntries = (entry: { readonly entriesMs?: number | undefined } | null): boolean =>
+  (entry?.entriesMs ?? 0) >= LONG_ENTRIES_MS;
+
 /** Negative: the pool belongs to `a` rather than to `b`. */
 export const compareHomes = (a: Home, b: Home, { writtenPreferred }: HomeRules): number =>
+  Number(hasLongEntries(a.entry)) - Number(hasLongEntries(b.entry)) ||
   programRank(a.entry) - programRank(b.entry) ||
   placeIn(writtenPreferred, a.host) - placeIn(writtenPreferred, b.host) ||
   a.load - b.load;

@@ -2,8 +2,9 @@
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { exclusionReason, notInPoolReason } from "../../../shared/formats/revisions/decisions.ts";
-import { findServing, type ClusterSnapshot } from "../cluster/cluster-client.ts";
+import { findServing, poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { rankHosts } from "../cluster/rank-hosts.ts";
+import { lateEntries } from "../takeover/late-entries.ts";
 import type { NodeSnapshot } from "./target-node.ts";
 
 /** Returns why the node is needed: no other host could serve a pool, or no other proxy is left; `null`: it is not. */
@@ -15,6 +16,16 @@ export const neededReason = (
   config.proxies.some(({ id }) => id === node)
     ? withoutProxies(config, node, look)
     : withoutHosts(config, node, look.snapshot);
+
+/** Returns why requests would fail while the pools of a host move; `null`: none would. */
+export function lateWithout(config: Config, node: string, snapshot: ClusterSnapshot): string | null {
+  const served = config.pools.filter(({ id }) => findServing(snapshot, id)?.host.id === node);
+  const [first = null] = served.flatMap(({ id }) => {
+    const [next] = rankHosts(config, id, { snapshot, except: node });
+    return (next && lateEntries(config, next.host, poolEntryAt(snapshot, next.host, id))) ?? [];
+  });
+  return first;
+}
 
 function withoutProxies(
   { proxies }: Config,

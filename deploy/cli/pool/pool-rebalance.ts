@@ -1,9 +1,9 @@
 /** `hotspare pool rebalance`: moves pools one after the other until all hosts serve the same number. */
 import { bindingOrder, type BalancingMove } from "../../../host/core/policy/balance-move.ts";
 import { isHotspareError, type HotspareError } from "../../../shared/errors.ts";
-import { homeRulesOf } from "../../../shared/wire/home-order.ts";
+import { hasLongEntries, homeRulesOf } from "../../../shared/wire/home-order.ts";
 import { excludedNodes } from "../../../shared/formats/revisions/decisions.ts";
-import { requireAnswer } from "../cluster/cluster-client.ts";
+import { poolEntryAt, requireAnswer } from "../cluster/cluster-client.ts";
 import { handOverPool } from "../takeover/hand-over-pool.ts";
 import { causeOf, UNCHANGED, type CommandOperation, type Order } from "../cluster/operation.ts";
 import { plainTable } from "../terminal/plain-table.ts";
@@ -79,7 +79,14 @@ function planned({ client: { config }, snapshot }: Order): {
   const served = poolRows(config, snapshot).flatMap(({ pool, primary, fit }) =>
     primary === null
       ? []
-      : [{ pool, primary, eligible: fit, preferred: bindingOrder(homeRulesOf(config, pool), config) }],
+      : [
+          {
+            pool,
+            primary,
+            eligible: fit.filter((host) => !hasLongEntries(poolEntryAt(snapshot, host, pool))),
+            preferred: bindingOrder(homeRulesOf(config, pool), config),
+          },
+        ],
   );
   const unbound = served.map((pool) => ({ ...pool, preferred: [] }));
   return { moves: planRebalance(served, hosts), idle: planRebalance(unbound, hosts).length === 0 ? EVEN : BOUND };

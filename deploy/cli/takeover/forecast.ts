@@ -37,7 +37,7 @@ import { refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
 import { forecastProgram, type ProgramForecast } from "./program-forecast.ts";
 import type { MembersForecast } from "./members-forecast.ts";
 import { forecastPauses, type Pause, type PausePhase, type TakeoverTime } from "./pause-forecast.ts";
-import { homeRulesOf, placeIn } from "../../../shared/wire/home-order.ts";
+import { hasLongEntries, homeRulesOf, placeIn } from "../../../shared/wire/home-order.ts";
 
 export interface FailureScenario {
   readonly config: Config;
@@ -226,6 +226,8 @@ function placeText(pool: PoolId, able: readonly HostHealth[], at: number, { conf
   const lags = [own, before].map((health) => (entryOf(health, pool)?.lagMs ?? 0) > maxLagMs);
   if (lags[0] === true && lags[1] === false)
     return `it is behind: it has applied slot ${slot}, ${before.host} ${slotOf(before, pool)}`;
+  if (hasLongEntries(entry) && !hasLongEntries(entryOf(before, pool)))
+    return `it would first run long schema entries, unlike ${before.host}`;
   if (programRank(entryOf(own, pool)) > programRank(entryOf(before, pool)))
     return isMissing(entryOf(own, pool))
       ? "its program is missing there"

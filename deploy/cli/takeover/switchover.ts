@@ -19,6 +19,7 @@ import type { PoolOption } from "../terminal/command.ts";
 import { lagText } from "../terminal/lag-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { Spinner } from "../terminal/spinner.ts";
+import { lateEntries } from "./late-entries.ts";
 import { programForecast } from "./forecast.ts";
 
 interface SwitchoverOptions extends PoolOption {
@@ -38,7 +39,9 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const { config } = order.client;
     const start = programForecast(pool, successor as NodeId, { config, snapshot: order.snapshot }).start?.ms ?? 0;
     // A primary of 0.1.0 does not know what the new application must do first.
-    const { entriesMs = 0, untried } = poolEntryAt(order.snapshot, successor, pool) ?? {};
+    const entry = poolEntryAt(order.snapshot, successor, pool);
+    const { entriesMs = 0, untried } = entry ?? {};
+    const late = lateEntries(config, successor, entry);
     if (untried !== undefined)
       throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
@@ -60,7 +63,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       effects: [
         `${from} publishes its last commit and steps down. ${successor} serves.`,
         refused === null
-          ? `Writes wait for about ${Math.round(pauseMs)} ms. No request fails.`
+          ? `Writes wait for about ${Math.round(pauseMs)} ms. ${late ?? "No request fails"}.`
           : `No request waits for long, but ${stillRefusedText(refused)}.`,
       ],
       button: `Switch over to ${successor}`,
@@ -72,7 +75,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       })),
       agreed: { from },
       dryRun: {
-        text: `${plainTable(["host", "is", "slot", "lag", "because"], rows)}\n\npool ${pool} would move from ${from} to ${successor}${unless}; ${pause}. ${UNCHANGED}`,
+        text: `${plainTable(["host", "is", "slot", "lag", "because"], rows)}\n\npool ${pool} would move from ${from} to ${successor}${unless}; ${pause}. ${late === null ? "" : `${late}. `}${UNCHANGED}`,
         result: { pool, from, ...answer, pauseMs, ...(refused !== null && { writesRefused: refused }) },
       },
     };

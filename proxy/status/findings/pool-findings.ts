@@ -226,7 +226,7 @@ export function takingOver({ pools, proxies, maintenance = null }: JudgedView): 
   const advice =
     impatient.length > 0 && maintenance === null
       ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`
-      : "wait: it serves when that is done. The proxies replace it only by a host that has less to do";
+      : "wait: it serves when that is done. If a schema entry takes too long, and a host still has the former application, hotspare failover --pool <pool> --to <host> lets that one serve at once";
   const lines = moving.map(({ id, trouble: what = null }) =>
     passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice),
   );

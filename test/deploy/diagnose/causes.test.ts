@@ -371,3 +371,9 @@ test("no cure for a vault without a free byte sends people to its mount", () => 
   expect(found).toContain("free space and inodes");
   expect(found).not.toContain("check the share");
 });
+
+test("doctor warns of schema entries that take longer than requests wait", () => {
+  const pools = [pool({ role: "standby", serving: false, entriesMs: 180_000 })];
+  const hosts = [primary, { ...standby, report: report({ host: standby.host.id, pools }) }];
+  expect(JSON.stringify(diagnose(facts({ hosts })))).toMatch(/host-b needs about 3 min.*raise park.wait/);
+});

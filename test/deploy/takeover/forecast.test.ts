@@ -87,6 +87,7 @@ describe("the forecast of the successor names", () => {
 
   test.each<[string, Spoiled, RegExp]>([
     ["one that is behind", { poolB: { slot: 3, lagMs: 5000 } }, /slot 3, host-c 7/],
+    ["one with a long entry", { poolB: { entriesMs: 180_000 } }, /long schema entries, unlike host-c/],
     ["one that still tries an entry", { poolB: { untried: "it still tries schema entry long" } }, /still tries/],
     ["one that distrusts its clock", { b: { quarantined: "2 s" } }, /distrusts its own clock/],
     [

@@ -38,6 +38,11 @@ test("switchover --dry-run counts the schema entries of the next host, of which 
   expect((await switchover("--dry-run")).err).toContain("host-b: it still tries schema entry long");
 });
 
+test("switchover --dry-run says that requests fail if the entries take longer than they wait", async () => {
+  nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], entriesMs: 180_000 });
+  expect((await switchover("--dry-run")).out).toMatch(/host-b needs about 3 min .* requests fail after park.wait/);
+});
+
 test("switchover --dry-run promises no short pause while the vault is full", async () => {
   const serving = nodes.reports.get("host-a")?.pools[0];
   nodes.report("host-a", { ...serving, writesRefused: "HS_VAULT_FULL: 7 bytes are free" });

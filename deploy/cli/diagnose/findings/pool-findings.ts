@@ -25,6 +25,7 @@ import {
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { PROGRAM_STARTS } from "../../../../proxy/status/findings/pool-findings.ts";
 import { viewLines } from "./view-lines.ts";
+import { lateEntries } from "../../takeover/late-entries.ts";
 
 const SUBJECT = "pools";
 export const STALLED_MS = 1000;
@@ -38,8 +39,17 @@ export function poolFindings(facts: DoctorFacts): readonly FindingLine[] {
     ...programs(facts),
     ...jobs(facts),
     ...leftAlone(facts),
+    ...longEntries(facts),
   ];
 }
+
+const longEntries = (facts: DoctorFacts): readonly FindingLine[] =>
+  reportedPools(facts).flatMap((entry) => {
+    const text = lateEntries(facts.config, entry.host, entry);
+    return text === null
+      ? []
+      : [warning(SUBJECT, text, "raise park.wait before the switchover, or choose a quiet hour for it")];
+  });
 
 function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
   return reportedPools(facts).flatMap(({ host, pool, workerProblem, program }) => {

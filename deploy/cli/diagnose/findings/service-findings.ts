@@ -8,6 +8,7 @@ import {
   soleHostOf,
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
+import { NO_DATA_YET } from "../../../../host/program/data/first-data.ts";
 import {
   ENTRY_FAILED,
   ENTRY_UNKNOWN,
@@ -249,6 +250,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   {
     unfit: new RegExp(`^${UNUSABLE_FOLDER}`),
     mend: "do that on its machine; the host can then take over without a restart",
+  },
+  {
+    unfit: new RegExp(`^${NO_DATA_YET}`),
+    mend: "let the pool begin on one host; this one then follows without a restart",
   },
   { unfit: FENCED, mend: "find out why the host was deposed, then run hotspare reenrol with its name" },
 ];

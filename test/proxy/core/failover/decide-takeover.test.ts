@@ -210,6 +210,7 @@ describe("the proxy does not order", () => {
     ["a host whose write to the vault failed", { probe: { ok: false, ageMs: 10, latencyMs: 1 } }, {}],
     ["a host whose last good write to the vault is old", { probe: { ok: true, ageMs: 6000, latencyMs: 1 } }, {}],
     ["a host that says it is unfit", {}, { unfit: "knows fewer schema entries" }],
+    ["a host with a long schema entry, while another one can serve at once", {}, { entriesMs: 180_000 }],
     ["a host with an alarm", {}, { alarm: "HS_POOL_STUCK" }],
     ["a host that an operator took out", {}, { role: "offline" as const }],
     ["a host that is restoring", {}, { role: "restoring" as const }],
