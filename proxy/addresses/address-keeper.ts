@@ -61,6 +61,8 @@ export interface Service {
   readonly offline: boolean;
   readonly someRouted: boolean;
   readonly allRouted: boolean;
+  /** A host to which it sends requests answers late. */
+  readonly doubts: boolean;
   /** `null`: no pool has a host. */
   readonly writer: Writer | null;
   /** Grows when a pool gets another primary. */

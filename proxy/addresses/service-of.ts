@@ -32,6 +32,7 @@ export function serviceOf(
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: trusted > 0 && !isRefused,
     allRouted: allPoolsRouted(state) && !isStranded && !isRefused && !isWorse && trusted === routed.size,
+    doubts: [...routed].some((host) => state.hosts.get(host)?.verdict.type === "suspect"),
     writer,
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };

@@ -27,7 +27,7 @@ export function addressStatuses(
     const [address, holder] = [bareIp(ip), holders.get(bareIp(ip)) ?? null];
     // When all proxies start, several may ask for an address. A late one then hears the machine of the first.
     const isAnswer = holder !== null && holder !== rules.self && isTaken(states.get(address));
-    const told = isAnswer ? null : problemOf(states, address, on);
+    const told = isAnswer ? null : (unheardHolder(states.get(address), state) ?? problemOf(states, address, on));
     const problem = told === null && isAlone ? problemOf(new Map([[address, "alone"]]), address, on) : told;
     // A machine that finishes connections hears the next holder.
     const rival = holder === rules.self ? rivalOf(states.get(address)) : null;
@@ -50,6 +50,14 @@ export const rivalOf = (state: string | undefined): string | null =>
 
 /** Returns whether another machine answered when this one asked for the address. */
 const isTaken = (state: string | undefined): boolean => /^(?:(?:free|checking):)?taken:/.test(state ?? "");
+
+/** Nobody must take the address from that machine, as from a foreign one. */
+function unheardHolder(told: string | undefined, state: Known["state"]): string | null {
+  const proxy = isTaken(told) ? proxyAt(state, told?.split(":").at(-1)?.replaceAll("-", ":") ?? "") : null;
+  return proxy === null
+    ? null
+    : `the machine of ${proxy} still has it, but its beats do not arrive here. Repair the network between the proxies`;
+}
 
 /** Returns what is wrong with the address at this machine; `null`: nothing. */
 export const troubleOf = ({

@@ -149,6 +149,26 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     },
   );
 
+  it("stay with their machine while another one hears no proxy, and has a host that writes", LONG, async () => {
+    cluster = new AddressCluster();
+    cluster.startAll();
+    await cluster.write();
+    const [holder = ""] = await cluster.settled();
+    const lost = holder === "1" ? "2" : "1";
+    const before = cluster.log("proxy", lost).length;
+    const news = (): string => cluster.log("proxy", lost).slice(before);
+    cluster.lan.run(
+      lost,
+      "nft",
+      "table inet deaf { chain input { type filter hook input priority 0; udp dport 8090 drop; }; }",
+    );
+    await until(() => /This machine cannot have it|proxy-. has the address/.test(news()), { everyMs: 50 });
+    await cluster.written();
+    expect(cluster.machinesWith()).toEqual([holder]);
+    expect(news()).not.toContain(`proxy-${lost} has the address`);
+    expect(news()).toContain(`the machine of proxy-${holder} still has it`);
+  });
+
   it("are served by the others while a machine reaches only its own host, which cannot write", LONG, async () => {
     cluster = new AddressCluster({ onMembers: true });
     await cluster.makeVault();

@@ -102,7 +102,8 @@ function compareClaims(one: Member, other: Member, address: string): number {
 const fitnessOf = (member: Member, address: string): number =>
   mayHold(member, address) ? 1 + Number(member.fitness.routed) : 0;
 
-const mayHold = ({ fitness }: Member, address: string): boolean => !fitness.leaving && fitness.able.includes(address);
+export const mayHold = ({ fitness }: Member, address: string): boolean =>
+  !fitness.leaving && fitness.able.includes(address);
 
 const mayTake = (member: Member, address: string): boolean => member.fitness.ready && mayHold(member, address);
 

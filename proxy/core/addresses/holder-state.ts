@@ -106,6 +106,8 @@ export interface HolderRules {
 
 export interface HolderState {
   readonly own: HolderFitness;
+  /** A host to which it sends requests answers late. */
+  readonly doubts: boolean;
   /** The sum of the epochs of all pools; `null`: not known yet. */
   readonly epochs: number | null;
   /** When its host last wrote to the vault; `null`: it has no host. */
@@ -120,7 +122,7 @@ export interface HolderState {
   readonly joinedMs: number;
   /** Since when `own.routed` has been as it is. */
   readonly routedMs: number;
-  /** Addresses of this proxy, with the term of each claim. 0: nobody is known to have had the address. */
+  /** Addresses of this proxy, with the term of each claim. 0: its machine first asks whether another one has the address. */
   readonly claims: ReadonlyMap<string, number>;
   /** Addresses that its machine has, which others hear of. The last holder keeps an address until then. */
   readonly announced: ReadonlySet<string>;
@@ -148,6 +150,7 @@ const UNFIT: HolderFitness = { ready: false, routed: false, leaving: false, shar
 
 export const newHolderState = (nowMs: number): HolderState => ({
   own: UNFIT,
+  doubts: false,
   epochs: null,
   wroteMs: null,
   writerMs: Number.NEGATIVE_INFINITY,

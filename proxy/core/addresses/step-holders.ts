@@ -4,7 +4,7 @@
  */
 import type { NodeId } from "../../../shared/ids.ts";
 import type { AddressEvent } from "./address-events.ts";
-import { allowedAlone, evenMove, presentHolders, wantedHolders, type Member } from "./choose-holders.ts";
+import { allowedAlone, evenMove, mayHold, presentHolders, wantedHolders, type Member } from "./choose-holders.ts";
 import {
   BEAT_MS,
   DEFEND_MS,
@@ -29,7 +29,13 @@ import {
 
 export type HolderEvent =
   | { readonly type: "tick" }
-  | { readonly type: "own"; readonly fitness: HolderFitness; readonly writer: Writer | null; readonly epochs: number }
+  | {
+      readonly type: "own";
+      readonly fitness: HolderFitness;
+      readonly writer: Writer | null;
+      readonly epochs: number;
+      readonly doubts: boolean;
+    }
   | { readonly type: "beat"; readonly from: NodeId; readonly report: HolderReport }
   /** That proxy's process does not run, says its machine. */
   | { readonly type: "refused"; readonly proxy: NodeId }
@@ -163,6 +169,7 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
       return {
         ...state,
         own: event.fitness,
+        doubts: event.doubts,
         ...withWriter(state, event.writer, nowMs),
         ...withHandover(state, event, nowMs),
         routedMs: sinceMs(state.own, event.fitness, state.routedMs, nowMs),
@@ -179,7 +186,7 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
       if (term === undefined || state.announced.has(event.address)) return state;
       return {
         ...state,
-        claims: new Map(state.claims).set(event.address, Math.max(1, term)),
+        claims: new Map(state.claims).set(event.address, term > 0 ? term : (state.terms.get(event.address) ?? 0) + 1),
         announced: new Set(state.announced).add(event.address),
       };
     }
@@ -327,10 +334,28 @@ function claimsOf(
     }
     const takes = wanted.get(address)?.id === self || (move?.address === address && move.to.id === self);
     if (!takes || allowed !== "all" || !mayBegin(state, address, members, nowMs, rules)) continue;
+    if (!isSure(state, address, present.get(address), nowMs)) continue;
     const term = state.terms.get(address) ?? 0;
-    claims.set(address, term === 0 ? 0 : term + 1);
+    // Of several proxies one that is alone is probably cut off, and the holder may still answer its neighbours.
+    const asksFirst = term === 0 || (state.aloneMs !== null && rules.proxies.length > 2);
+    claims.set(address, asksFirst ? 0 : term + 1);
   }
   return claims;
+}
+
+/** Returns whether the fault lies with the holder, as far as this proxy can tell. @param holder absent: none is heard */
+function isSure(
+  { doubts, aloneMs, peers }: HolderState,
+  address: string,
+  holder: Member | undefined,
+  nowMs: number,
+): boolean {
+  // Proxies give a silent primary up at different moments, seconds apart on busy machines.
+  if (holder !== undefined) return !doubts || !mayHold(holder, address);
+  // A proxy that was just cut off misses the others one after the other, and counts as alone only after the last one.
+  const hasEnded = ({ isRefused, report }: HolderPeer): boolean =>
+    isRefused && report.claims.some((claim) => claim.address === address);
+  return aloneMs !== null || [...peers.values()].some((peer) => hasEnded(peer) || nowMs - peer.heardMs <= 2 * BEAT_MS);
 }
 
 /** Returns whether another proxy was faster: clients follow it already, so this one must not announce the address, too. */

@@ -23,6 +23,8 @@ interface Proxy {
   writes: boolean;
   wroteMs: number;
   ready: boolean;
+  /** A host to which it sends requests answers late. */
+  doubts?: boolean;
   leaving: boolean;
   shares: readonly SharedAddress[];
   able: readonly string[];
@@ -115,7 +117,9 @@ export class HolderWorld {
 
   change(
     id: NodeId,
-    how: Partial<Pick<Proxy, "routed" | "serves" | "writes" | "ready" | "leaving" | "shares" | "able" | "barred">>,
+    how: Partial<
+      Pick<Proxy, "routed" | "serves" | "writes" | "ready" | "leaving" | "shares" | "able" | "barred" | "doubts">
+    >,
   ): void {
     Object.assign(this.#of(id), how);
   }
@@ -130,7 +134,13 @@ export class HolderWorld {
         const { ready, routed, serves, writes, leaving, shares, able } = proxy;
         if (writes && this.nowMs - proxy.wroteMs >= PROBE_MS) proxy.wroteMs = this.nowMs;
         const writer = serves ? { writes: this.nowMs - proxy.wroteMs < LATE_MS, wroteMs: proxy.wroteMs } : null;
-        this.#tell(id, { type: "own", fitness: { ready, routed, leaving, shares, able }, writer, epochs: this.epochs });
+        this.#tell(id, {
+          type: "own",
+          fitness: { ready, routed, leaving, shares, able },
+          writer,
+          epochs: this.epochs,
+          doubts: proxy.doubts ?? false,
+        });
         this.#tell(id, { type: "tick" });
         this.#send(id);
       }

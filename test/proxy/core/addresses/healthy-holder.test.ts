@@ -1,0 +1,34 @@
+/** The machine of the primary is cut off from the other nodes, while a healthy one has the address. */
+import { expect, it } from "vitest";
+import type { NodeId } from "../../../../shared/ids.ts";
+import { HolderWorld } from "./holder-world.ts";
+
+const [FIRST, SECOND] = ["proxy-1", "proxy-2"] as NodeId[] as [NodeId, NodeId];
+
+function settled(seed = 1): HolderWorld {
+  const world = new HolderWorld(3, 1, seed);
+  world.run(45_000 + 5 * seed);
+  world.takeovers.length = 0;
+  return world;
+}
+
+it.each(Array.from({ length: 10 }, (_, at) => at + 1))(
+  "a proxy that is cut off waits, whichever of the others it has heard last (seed %i)",
+  (seed) => {
+    const world = settled(seed);
+    world.cut = new Set([SECOND]);
+    world.run(2000);
+    expect(world.takeovers).toEqual([]);
+  },
+);
+
+it("a proxy that only doubts the primary takes no address from one that has given it up", () => {
+  const world = settled();
+  world.change(FIRST, { routed: false });
+  world.change(SECOND, { doubts: true });
+  world.run(4000);
+  expect(world.takeovers).toEqual([]);
+  world.change(SECOND, { doubts: false });
+  world.run(200);
+  expect(world.layout()).toEqual([[SECOND]]);
+});
