@@ -84,7 +84,9 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     const isSilent = state.kind === "host" && state.role === null;
     const rest = isSilent ? "; it does not answer, and will not take part when it starts" : "";
     const mayHold = state.kind === "proxy" && floatingAddresses(client.config).length > 0;
-    const hint = mayHold ? "; stop it only when hotspare status shows no floating address at it" : "";
+    const hint = mayHold
+      ? "; stop it only when hotspare status shows another proxy as the holder of each floating address"
+      : "";
     const trouble = options.last ? null : await awaitMoved(client, id, look.snapshot);
     return { ...outcome(state.state, `${id} is offline${rest}${hint}`), ...(trouble !== null && { trouble }) };
   },
