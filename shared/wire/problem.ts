@@ -25,7 +25,14 @@ export function problemOf(error: HotspareError): Problem {
   const { status, code } = error;
   // What went wrong in the server may name its files, which are no business of a client.
   const { message, details } = status < SERVER_ERROR ? error : new HotspareError(code, withoutPaths(error.details));
-  return makeProblem({ status, code, detail: message, details });
+  // A server is no application, and nobody loads it.
+  const isOfServer = code === "HS_APP_INVALID" && details["app"] === "run";
+  return makeProblem({
+    status,
+    code,
+    detail: isOfServer ? error.message.replace(ABSOLUTE_PATHS, "…") : message,
+    details,
+  });
 }
 
 const SERVER_ERROR = 500;
