@@ -122,6 +122,9 @@ export function requireApart({ data }: ServerOptions, folder: string): void {
     );
 }
 
+/** A pool puts its own data into whichever folder the configuration names. */
+const OTHER_DATA = "to begin with the files of that folder, make another cluster with --folder, or move this one away";
+
 /** @throws {HotspareError} HS_USAGE if no pool of the configuration runs that server on that data. */
 export function requireServer({ file, pools }: Config, { run, data }: ServerOptions): void {
   if (run === undefined) return;
@@ -139,6 +142,6 @@ export function requireServer({ file, pools }: Config, { run, data }: ServerOpti
     same.length === 0 || data === undefined
       ? [`runs ${pools.map((pool) => pool.run ?? pool.app).join(", ")}`, run]
       : [`has the data of that server in ${same.map((pool) => pool.data).join(", ")}`, `in ${resolve(data)}`];
-  const reason = `${file} ${found}, not ${wanted}: change it there, or make another cluster with --folder`;
+  const reason = `${file} ${found}, not ${wanted}: ${same.length === 0 ? "change it there, or make another cluster with --folder" : OTHER_DATA}`;
   throw new HotspareError("HS_USAGE", { reason });
 }

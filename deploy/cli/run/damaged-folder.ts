@@ -4,6 +4,8 @@
  */
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { hasServedWith, servedFolders } from "../../../host/program/data/published-folder.ts";
+import { programFolderOf } from "../../../host/replica/pool-data-folder.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { namesIn } from "../../../shared/local-files.ts";
@@ -109,3 +111,20 @@ export function refuseServerData({ file, hosts }: Pick<Config, "file" | "hosts">
 /** Each host keeps a folder `program` for the data of a server. */
 const hasServer = (pools: string): boolean =>
   existsSync(pools) && readdirSync(pools).some((pool) => existsSync(join(pools, pool, "program")));
+
+/**
+ * People correct a mistyped `data` in the configuration. The pool would replace their files with its own, and keep theirs only in
+ * the folder that they delete next. A former folder in another place may be that of a copied project. @throws {HotspareError} HS_USAGE
+ */
+export function refuseOtherData({ file, hosts, pools }: Pick<Config, "file" | "hosts" | "pools">): void {
+  for (const { id, data } of pools) {
+    const folders = hosts.map((host) => programFolderOf(host.data, id));
+    if (data === null || !hasFiles(data) || folders.some((folder) => hasServedWith(folder, data))) continue;
+    const former = folders
+      .flatMap((folder) => servedFolders(folder) ?? [])
+      .find((one) => dirname(one) === dirname(data));
+    if (former === undefined) continue;
+    const reason = `pool ${id} has the data of ${former}, and would replace the files in ${data} with that. To begin with the files in ${data}, give the pool another id in ${file}. To move the pool there, move those files away first`;
+    throw new HotspareError("HS_USAGE", { reason });
+  }
+}

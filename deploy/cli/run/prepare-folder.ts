@@ -31,7 +31,14 @@ import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluste
 import { withVault } from "../vault-reader/open-vault.ts";
 import { checkPorts } from "../init/check-ports.ts";
 import { requireOwnProject } from "./copied-project.ts";
-import { hasFiles, refuseEarlierData, refuseServerData, withoutVault, withRest } from "./damaged-folder.ts";
+import {
+  hasFiles,
+  refuseEarlierData,
+  refuseOtherData,
+  refuseServerData,
+  withoutVault,
+  withRest,
+} from "./damaged-folder.ts";
 import { requireSpaces } from "./load.ts";
 import { nodesToStart } from "./nodes-to-start.ts";
 import { lockServerData } from "./server-data-lock.ts";
@@ -96,6 +103,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   requireApp(planned, options.app);
   const corrected = isNew ? null : correctedServer(planned, options);
   if (corrected === null) requireServer(planned, options);
+  refuseOtherData(planned);
   if (options.load) requireSpaces(planned);
   if (options.watch && watchedFolders(planned).length === 0)
     throw new HotspareError("HS_USAGE", { reason: "--watch needs an application: add --app or --run" });

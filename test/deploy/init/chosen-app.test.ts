@@ -14,7 +14,7 @@ test("a cluster accepts the server and the data that it has", () => {
 
 test("a cluster refuses other data for its server, because it would go on with its own", () => {
   expect(() => requireServer(cluster, { run: "node server.js", data: "/srv/other" })).toThrow(
-    "hotspare.yaml has the data of that server in /srv/shop, not in /srv/other",
+    "hotspare.yaml has the data of that server in /srv/shop, not in /srv/other: to begin with the files of that folder, make another cluster",
   );
 });
 

@@ -7,6 +7,7 @@ import { initCluster } from "../../../deploy/cli/init/init-cluster.ts";
 import { localClusterText, PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
 import { prepareFolder, usualFolder } from "../../../deploy/cli/run/prepare-folder.ts";
 import { watchedFolders } from "../../../deploy/cli/run/watch/watched-files.ts";
+import { PublishedFolder } from "../../../host/program/data/published-folder.ts";
 import { folderVariable } from "../../../shared/config/server-folder.ts";
 import { freePorts } from "../../cluster/free-ports.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
@@ -362,4 +363,15 @@ test("up keeps a folder that it makes out of git, and leaves a project's own fol
   const [port = 0] = await freePorts(PORTS_IN_BLOCK);
   for (const folder of [made, own]) await prepareFolder({ folder, port }, SILENT);
   expect([readFileSync(join(made, ".gitignore"), "utf8"), existsSync(join(own, ".gitignore"))]).toEqual(["*\n", false]);
+});
+
+test("up refuses a corrected `data` whose files the pool would replace, and takes them with another id", async () => {
+  const folder = await cluster(SERVER);
+  const [file, mistyped, data] = [join(folder, "hotspare.yaml"), join(folder, "../date"), join(folder, "../data")];
+  for (const made of [mistyped, data]) mkdirSync(made);
+  new PublishedFolder(join(folder, "data/host-a/pools/main/program"), undefined as never).own(mistyped);
+  writeFileSync(join(data, "shop.db"), "old");
+  await expect(prepareFolder({ folder }, SILENT)).rejects.toThrow(/would replace the files .* another id/);
+  writeFileSync(file, readFileSync(file, "utf8").replace("id: main", "id: shop"));
+  await prepareFolder({ folder }, SILENT);
 });
