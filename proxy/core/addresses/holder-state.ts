@@ -181,3 +181,16 @@ export function silentLimitMs({ gapMs, isRefused, report, heardMs, routedMs, mov
   const mayBeBusy = !report.routed || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
   return mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs));
 }
+
+/** After so long a silence of another proxy a holder announces its addresses again. */
+const RECLAIM_MS = [3000, 6000, 12_000, 24_000];
+
+/**
+ * Returns whether it is time for that. A silent proxy may be cut off, and lead an address to its machine before it finds that out.
+ * Nothing would lead a routed address back. A holder that is alone first waits until it would have given up if it were that one.
+ */
+export const mayHaveBeenTaken = (before: HolderState, { peers, seenMs, aloneMs }: HolderState): boolean =>
+  [...peers].some(([id, { heardMs, isRefused }]) => {
+    const [wasMs, isMs] = [before.seenMs - (before.peers.get(id)?.heardMs ?? heardMs), seenMs - heardMs];
+    return !isRefused && RECLAIM_MS.some((ms) => wasMs < ms && isMs >= ms && (aloneMs === null || ms > READY_MS));
+  });

@@ -12,6 +12,7 @@ import {
   FIRST_GAP_MS,
   LISTEN_MS,
   MAX_SILENT_MS,
+  mayHaveBeenTaken,
   PASSING_MS,
   SILENT_MS,
   silentLimitMs,
@@ -74,6 +75,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   const defended = [...claims.keys()].filter((address) => defends(address));
   const isLate = (address: string): boolean =>
     returns ||
+    mayHaveBeenTaken(state, told) ||
     defended.includes(address) ||
     !state.claims.has(address) ||
     contested.has(address) !== state.contested.has(address);

@@ -32,3 +32,22 @@ it("a proxy that only doubts the primary takes no address from one that has give
   world.run(200);
   expect(world.layout()).toEqual([[SECOND]]);
 });
+
+it.each([2, 3])(
+  "of %i proxies the holder announces again after one that was cut off has given up, and then rests",
+  (count) => {
+    const world = new HolderWorld(count, 1);
+    const announced = (): number => world.announcements(FIRST, "10.0.0.100");
+    world.run(45_000);
+    world.cut = new Set([SECOND]);
+    world.run(3500);
+    expect(world.layout()).toEqual([[FIRST, SECOND]]);
+    world.change(SECOND, { routed: false, serves: false });
+    while (world.claimants("10.0.0.100").includes(SECOND) && world.nowMs < 70_000) world.run(50);
+    const before = announced();
+    world.run(30_000);
+    const after = announced();
+    world.run(60_000);
+    expect([world.layout(), after > before, announced()]).toEqual([[[FIRST]], true, after]);
+  },
+);

@@ -61,7 +61,12 @@ describe("the holder of a floating address", () => {
     const fitness = { ready: true, routed: true, leaving: false, shares: [], able: [address] };
     const beat = (from: NodeId, term: number) =>
       ({ type: "beat", from, report: { ...fitness, claims: [{ address, term }] } }) as const;
-    const own = stepHolders(newHolderState(0), { type: "own", fitness, writer: null, epochs: 1 }, 0, rules);
+    const own = stepHolders(
+      newHolderState(0),
+      { type: "own", fitness, writer: null, doubts: false, epochs: 1 },
+      0,
+      rules,
+    );
     const heard = stepHolders(own, beat(SECOND, 3), 10, rules);
     const leaving = { ...beat(SECOND, 3).report, leaving: true };
     const claiming = stepHolders(heard, { type: "beat", from: SECOND, report: leaving }, 300, rules);
