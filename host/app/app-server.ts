@@ -50,6 +50,7 @@ import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./failed-writes.ts";
+import { LateAttempts } from "./late-attempts.ts";
 import { RequestScope, SAFE_METHODS } from "./request-scope.ts";
 import { decodeBody } from "./body/decode-body.ts";
 import { jsonRefusal } from "./body/json-refusal.ts";
@@ -222,8 +223,11 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
       done(error as Error);
     }
   });
+  const attempts = new LateAttempts();
   // After the body was read: its events belong to the connection.
-  fastify.addHook("preValidation", (request, _reply, done) => {
+  fastify.addHook("preValidation", (request, reply, done) => {
+    // Nobody reads this answer.
+    if (attempts.isOvertaken(request.headers)) return sendProblem(reply, problemOf(unknownOutcome()));
     const scope = pool.scopeOf(request);
     if (scope === null) done();
     else scope.calls.enter(done);

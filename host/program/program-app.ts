@@ -9,7 +9,7 @@ import { buffer } from "node:stream/consumers";
 import type { FastifyBaseLogger, FastifyReply, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../shared/errors.ts";
-import { ATTEMPT_HEADER, REQUEST_HEADER, isReservedHeader, readCount } from "../../shared/wire/headers.ts";
+import { REQUEST_HEADER, isReservedHeader, readCount } from "../../shared/wire/headers.ts";
 import { PROBLEM_TYPE, problemOf } from "../../shared/wire/problem.ts";
 import type { LoadedApp } from "../app/app.ts";
 import { fileTables } from "../app/files/file-tables.ts";
@@ -90,7 +90,7 @@ class ProgramAnswers {
   /** The program may close a kept connection just when a request is sent, which must not happen to one that writes. */
   readonly #fresh = new Agent({ keepAlive: false });
   /** A request whose connection broke may come again while the first attempt still runs. */
-  readonly #writing = new Map<string, Promise<StoredAnswer>>();
+  readonly #writing = new Map<string, Promise<WholeAnswer | null>>();
 
   readonly #log: FastifyBaseLogger;
   #unnamed = 0;
@@ -181,28 +181,29 @@ class ProgramAnswers {
     return reply;
   }
 
-  async #writeOnce(program: RunningProgram, { request: { raw, headers }, body }: Received): Promise<WholeAnswer> {
+  async #writeOnce(program: RunningProgram, { request: { raw }, body }: Received): Promise<WholeAnswer> {
     const { key: identity } = identify(raw);
     const request = { raw, body };
     if (identity === null) return await this.#write(program, request, { key: this.#nextName(), keepMs: 0 });
     const key = scopedKey(identity.source, identity.scope, null);
-    const mayHaveRun = identity.source === "client" || (readCount(headers[ATTEMPT_HEADER]) ?? 1) > 1;
     const keepMs = this.#options.keepMs[`${identity.source}Ms`];
-    return (await this.#once(program, request, { key, keepMs, mayHaveRun })) ?? unknownOutcome();
+    return (await this.#once(program, request, { key, keepMs })) ?? unknownOutcome();
   }
 
   /** Returns `null` if the request may have written before, and nobody knows its answer. */
   async #once(
     program: RunningProgram,
     request: ProgramRequest,
-    { key, keepMs, mayHaveRun }: { readonly key: string; readonly keepMs: number; readonly mayHaveRun: boolean },
+    { key, keepMs }: { readonly key: string; readonly keepMs: number },
   ): Promise<WholeAnswer | null> {
-    const known = mayHaveRun ? await this.#pool.read("local", (db) => findAnswer(db, key)) : null;
-    if (known === "unanswered") return null;
-    if (known !== null) return known;
-    const writing = this.#writing.get(key) ?? this.#write(program, request, { key, keepMs });
+    const answer = async (): Promise<WholeAnswer | null> => {
+      // Also for a first attempt: after a partition it may arrive later than the second one.
+      const known = await this.#pool.read("local", (db) => findAnswer(db, key));
+      return known === "unanswered" ? null : (known ?? (await this.#write(program, request, { key, keepMs })));
+    };
+    const writing = this.#writing.get(key) ?? answer().finally(() => this.#writing.delete(key));
     this.#writing.set(key, writing);
-    return await writing.finally(() => this.#writing.delete(key));
+    return await writing;
   }
 
   async send({ path, headers }: OwnRequest, key: string): Promise<WholeAnswer | null> {
@@ -210,7 +211,7 @@ class ProgramAnswers {
     if (running === null) throw new HotspareError("HS_NOT_PRIMARY", { pool: this.#pool.id });
     const program = await running;
     const request = { raw: { method: "POST", url: path, headers: {} }, body: null, own: headers };
-    const answered = this.#once(program, request, { key, keepMs: OWN_MS, mayHaveRun: true });
+    const answered = this.#once(program, request, { key, keepMs: OWN_MS });
     program.requests.add(answered);
     return await answered.finally(() => program.requests.delete(answered));
   }

@@ -842,3 +842,12 @@ describe("events of the pool", () => {
     expect(seen).toEqual(["primary", "change"]);
   });
 });
+
+it("an attempt that arrives after a later one does not run, although that one wrote nothing", async () => {
+  let runs = 0;
+  const { address } = await start((app) => void app.post("/", async () => (runs += 1)));
+  const statuses = [];
+  for (const attempt of ["2", "1", "2", "3"])
+    statuses.push((await send(address, "/", { "hotspare-request": NUMBER, "hotspare-attempt": attempt }))?.status);
+  expect([statuses, runs]).toEqual([[200, 502, 200, 200], 3]);
+});
