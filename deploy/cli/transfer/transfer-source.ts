@@ -14,6 +14,7 @@ import {
   checkpointsFolder,
   filesFolder,
   journalFolder,
+  largeCommitsFolder,
   poolFolder,
   receiptsFolder,
   type ContentObject,
@@ -86,12 +87,16 @@ export async function requireUnchanged(options: SourceOptions, head: Head): Prom
   requireEnd(options, head, slots);
 }
 
-/** Rejects unknown folders, because they belong to the pool, too, and this program cannot handle them. */
+/** Rejects unknown folders, because they belong to the pool, too, and this program cannot handle them. Notes on large commits stay behind. */
 async function requireKnown(options: SourceOptions): Promise<void> {
   const { vault, place } = options;
-  const known: readonly string[] = [journalFolder, checkpointsFolder, receiptsFolder, filesFolder].map((of) =>
-    of(place.pool),
-  );
+  const known: readonly string[] = [
+    journalFolder,
+    checkpointsFolder,
+    receiptsFolder,
+    filesFolder,
+    largeCommitsFolder,
+  ].map((of) => of(place.pool));
   const folder = poolFolder(place.pool);
   const names = (await vault.list(folder)).filter((name) => !name.startsWith("."));
   const unknown = names.find((name) => !known.includes(`${folder}/${name}`));

@@ -89,6 +89,11 @@ function cutAfter(puts: number): FaultyVault {
 }
 
 describe("a pool that rests", () => {
+  it("is carried over although a host has noted a large commit", async () => {
+    mkdirSync(join(source.folder, "large"));
+    expect(await transfer()).toMatchObject({ records: 8 });
+  });
+
   it("is carried over whole, to the byte, and stays as it was where it came from", async () => {
     const before = filesBelow(source.directory);
     const result = await transfer();
