@@ -86,6 +86,8 @@ export class AppPool implements Pool {
       // Without its trace, because no `await` is missing.
       return this.#track("pool.write", from, () => afterOuter(outer).then(run), null);
     }
+    if (from === null && PoolCalls.present?.mayRepeat === true)
+      slips.keyless(placeOfCall(trace, null), PoolCalls.present.request);
     if (typeof from !== "string") return this.#track("pool.write", from, run, trace);
     const request = PoolCalls.present?.request ?? null;
     const runWithKey = async (): Promise<WriteResult<T>> => {

@@ -62,6 +62,7 @@ export class RequestScope {
     this.calls = new PoolCalls({
       tell,
       request: () => this.line,
+      mayRepeat: () => !this.#mustNotRepeat && !SAFE_METHODS.has(request.method),
       isOver: () => raw.writableEnded || raw.destroyed,
       onFirst: () => holdEnd(raw, this, (error) => sendRawError(error, request, reply)),
     });

@@ -16,6 +16,7 @@ import {
   SLIP_UNUSED,
   SLIP_WAITED,
   VALUES_MISSING,
+  WRITE_KEYLESS,
   WRITE_NESTED,
 } from "../../../host/app/calls/slip-log.ts";
 import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
@@ -208,6 +209,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
+    [WRITE_KEYLESS]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover may repeat the write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
     [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),
     [LISTENER_FAILED]: (fields) => mistake(`the listener of pool.on("${text(fields["event"])}") failed`, fields),

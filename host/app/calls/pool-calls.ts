@@ -38,6 +38,8 @@ export interface PoolCallsOptions {
   readonly isOver: () => boolean;
   /** Called before the first call. */
   readonly onFirst?: () => void;
+  /** Returns whether a proxy may send the request again after it has written. */
+  readonly mayRepeat?: () => boolean;
   /** Returns method and path of the request. */
   readonly request?: () => string;
 }
@@ -78,6 +80,11 @@ export class PoolCalls {
   /** Method and path; `null`: the calls are not those of a request. */
   get request(): string | null {
     return this.#options.request?.() ?? null;
+  }
+
+  /** Whether the present code may run a second time for the same request. */
+  get mayRepeat(): boolean {
+    return this.#options.mayRepeat?.() === true && !this.#options.isOver();
   }
 
   /** Code that `run` starts belongs to these calls, also later. */

@@ -18,6 +18,8 @@ export const CHANGE_DROPPED = "a statement of the application has not run";
 export const FILE_UNNAMED = "a stored file of the application will be removed";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
+export const WRITE_KEYLESS =
+  "a write in a request has no key, and takes effect twice if a proxy sends the request again";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -67,6 +69,12 @@ export class SlipLog {
   nested(place: string | null, request: string | null): void {
     const reason = "the two do not commit together. Pass `db` to the helper";
     if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
+  }
+
+  /** No error, because the write may be one that can be repeated. */
+  keyless(place: string | null, request: string | null): void {
+    const reason = "pass the request to pool.write in place of null";
+    if (this.#isNew(place, WRITE_KEYLESS)) this.#log.warn({ place, request, reason }, WRITE_KEYLESS);
   }
 
   /** The request is about to be answered with success. */

@@ -49,6 +49,7 @@ export default (async (app, { pool }) => {
     return written.value.changes;
   });
   app.get("/unreturned", async (_request, reply) => void reply.send(createReadStream(import.meta.filename)));
+  app.post("/keyless", async () => (await pool.write(null, add("keyless"))).lsn);
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));
     return "ok";

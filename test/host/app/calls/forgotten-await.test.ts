@@ -82,6 +82,13 @@ it("a client gets the whole stream of a handler that sends it without `return`",
   expect(await (await fetch(`${address}/unreturned`)).text()).toBe(readFileSync(APP, "utf8"));
 });
 
+it("the log names a write without a key in a request, which a takeover may repeat", async () => {
+  expect(await post("/keyless")).toBe("200");
+  const found = (): Line | undefined => logged.find(({ msg }) => msg.startsWith("a write in a request has no key"));
+  await until(() => found() !== undefined);
+  expect(found()?.place).toContain(placeOf("/keyless", "pool.write"));
+});
+
 it("the calls of a listener do not belong to the request whose commit it hears of", async () => {
   expect(await post("/heard")).toBe("200");
   await until(async () => (await names()).includes("heard"));
