@@ -27,11 +27,13 @@ function resolve(value: string | undefined, fallback: string | undefined): strin
   return fallback === undefined ? value : value || fallback;
 }
 
+const OF_SERVER: ReadonlySet<string> = new Set(["PORT", "DATA", "HOTSPARE_FOLDER"]);
+
 function refuse(found: string, name: string | undefined): Substituted {
   if (name === undefined) return { type: "refused", found, accepted: "${NAME} or ${NAME:-default}" };
   return {
     type: "refused",
     found: `${found}, which is not set`,
-    accepted: `a value for ${name}, or \${${name}:-default}`,
+    accepted: `${OF_SERVER.has(name) ? `$${name} without braces in \`run\`, where the host sets it; elsewhere ` : ""}a value for ${name}, or \${${name}:-default}`,
   };
 }
