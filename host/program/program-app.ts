@@ -9,7 +9,7 @@ import { buffer } from "node:stream/consumers";
 import type { FastifyBaseLogger, FastifyReply, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../shared/errors.ts";
-import { REQUEST_HEADER, isReservedHeader, readCount } from "../../shared/wire/headers.ts";
+import { REQUEST_HEADER, isReservedHeader } from "../../shared/wire/headers.ts";
 import { PROBLEM_TYPE, problemOf } from "../../shared/wire/problem.ts";
 import type { LoadedApp } from "../app/app.ts";
 import { fileTables } from "../app/files/file-tables.ts";

@@ -37,7 +37,7 @@ export class RetryBudget {
     this.#config = config;
   }
 
-  /** Number of the next attempt; from 2 on the host checks whether it has already settled the request. */
+  /** Number of the next attempt; the host drops an earlier one that arrives after it. */
   get nextAttempt(): number {
     return this.#attempts + 1;
   }
