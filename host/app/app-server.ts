@@ -124,6 +124,8 @@ export class AppServer {
   private constructor({ access, log, clock, bodyLimitBytes = BODY_LIMIT_BYTES, trustedProxies }: AppServerOptions) {
     this.pool = access.id;
     this.unrepeatable = new UnrepeatableRequests(clock);
+    // Proxies must hear that those handlers have not begun before they hear of the next primary.
+    access.on("standby", () => this.unrepeatable.resume());
     this.failedWrites = new FailedWrites(clock);
     this.fastify = Fastify({
       loggerInstance: log,
@@ -210,15 +212,20 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
       const scope = new RequestScope(request, reply, force, (slip) => slips.failed(slip, request));
       scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
       pool.enter(request, scope);
-      const late = staleHostError(request, access);
-      if (late) scope.fail(late);
-      // Sent directly: the scope would break the connection of an unknown outcome, so that the proxy asks again.
-      else if (hasRunOnce(request)) return sendProblem(reply, problemOf(unknownOutcome()));
-      else if (runsOnce(request)) {
-        scope.beginOnce();
-        unrepeatable.addOnce(request.raw, reply.raw);
-      }
-      done(late ?? undefined);
+      const begin = (): void => {
+        const late = staleHostError(request, access);
+        if (late) scope.fail(late);
+        // Sent directly: the scope would break the connection of an unknown outcome, so that the proxy asks again.
+        else if (hasRunOnce(request)) return sendProblem(reply, problemOf(unknownOutcome()));
+        else if (runsOnce(request)) {
+          scope.beginOnce();
+          if (!reply.raw.destroyed) unrepeatable.addOnce(request.raw, reply.raw);
+        }
+        done(late ?? undefined);
+      };
+      const { paused } = unrepeatable;
+      if (paused !== null && runsOnce(request)) paused.then(begin).catch(done);
+      else begin();
     } catch (error) {
       done(error as Error);
     }

@@ -19,6 +19,7 @@ export class UnrepeatableRequests {
 
   /** Requests whose handlers must not run again. */
   readonly #runOnce = new WeakSet<IncomingMessage>();
+  #pause: PromiseWithResolvers<void> | null = null;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -34,6 +35,21 @@ export class UnrepeatableRequests {
   addOnce(request: IncomingMessage, response: ServerResponse): void {
     this.#runOnce.add(request);
     if (!this.#requests.has(request)) this.#watch(request, response);
+  }
+
+  /** A handler that runs once waits for this before it begins; `null`: it need not wait. */
+  get paused(): Promise<void> | null {
+    return this.#pause?.promise ?? null;
+  }
+
+  /** A handover begins, which would cut off each handler that began from now on. */
+  pause(): void {
+    this.#pause ??= Promise.withResolvers();
+  }
+
+  resume(): void {
+    this.#pause?.resolve();
+    this.#pause = null;
   }
 
   /** Resolves when those of this moment have ended, after `limitMs` at the latest. @returns whether there were any. */

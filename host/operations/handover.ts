@@ -35,6 +35,8 @@ export interface HandoverOptions {
   readonly hooks: Pick<RoleHooks, "hasHandoverHooks" | "askBeforeHandover">;
   /** Resolves when the requests that no proxy can send again have ended, or after a limit. @returns whether there were any. */
   readonly unrepeatableEnd: () => Promise<boolean>;
+  /** Lets no handler that runs once begin during a handover. */
+  readonly onceHandlers?: { pause(): void; resume(): void };
   readonly client: PeerClient;
   readonly clock: Clock;
   readonly log: Log;
@@ -155,14 +157,16 @@ export class Handover {
   }
 
   async #runAlone<T>(handover: HandoverOrder, run: () => Promise<T>): Promise<T> {
-    const { pool, clock } = this.#options;
+    const { pool, clock, onceHandlers } = this.#options;
     const heard = pool.awaitHandover();
+    onceHandlers?.pause();
     const ended = run();
     this.#inProgress = { ...handover, sinceMs: this.#options.clock.monotonicMs(), ended };
     try {
       return await ended;
     } finally {
       this.#inProgress = null;
+      onceHandlers?.resume();
       clock.after(ANSWER_MS, heard);
     }
   }

@@ -22,7 +22,7 @@ export interface PoolOperationsOptions {
   readonly checkpoints: PoolCheckpoints;
   readonly hooks: RoleHooks;
   /** Requests that a handover waits for. */
-  readonly unrepeatable: Pick<UnrepeatableRequests, "ended">;
+  readonly unrepeatable: Pick<UnrepeatableRequests, "ended" | "pause" | "resume">;
   /** Returns the current configuration. */
   readonly config: () => Config;
   /** Returns the pool's current configuration. */
@@ -98,6 +98,7 @@ export class PoolOperations {
       successors: createSuccessorFinder({ self, client, clock, config, decisions }),
       takeoverMs: config().takeover.timeoutMs,
       hooks,
+      onceHandlers: unrepeatable,
       unrepeatableEnd: () => unrepeatable.ended(config().takeover.finishMs, configured().replay),
       client,
       clock,

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { request, type ClientRequest } from "node:http";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { AppListener } from "../../../host/app/http/app-listener.ts";
@@ -9,6 +10,7 @@ import { FakePoolAccess, silent } from "./http/fake-pool-access.ts";
 
 const KEPT = { bodyBytes: 4, diskBytes: 1, stream: ["/streamed/"] };
 
+let access: FakePoolAccess;
 let server: AppServer;
 let listener: AppListener;
 let port: number;
@@ -28,7 +30,8 @@ beforeEach(async () => {
     fastify.post("/streamed/conversation", (_, reply) => void reply.hijack().raw.write("hello"));
   };
   const app = { name: "test", schema: [], register };
-  server = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log: silent });
+  access = new FakePoolAccess();
+  server = await AppServer.create({ access, app, clock: systemClock, log: silent });
   listener = new AppListener({ clock: systemClock, sockets: systemSockets, log: silent });
   listener.add(server);
   ({ port } = await listener.listen({ host: "127.0.0.1", port: 0 }));
@@ -112,3 +115,19 @@ it.each([{ "transfer-encoding": "chunked" }, { "content-length": "8", "tus-resum
     await server.unrepeatable.ended(60_000, KEPT);
   },
 );
+
+it.each([
+  ["runs here if the handover fails", true, 200],
+  ["is sent on to the next host", false, 503],
+])("a request for a handler that runs once waits during a handover, and %s", async (_, isKept, status) => {
+  server.unrepeatable.pause();
+  const arrived = once(server.fastify.server, "request");
+  const headers = { "hotspare-request": `${"1a".repeat(16)}-1`, "hotspare-epoch": "3" };
+  const asked = fetch(`http://127.0.0.1:${port}/once`, { method: "POST", headers, body: "1234" });
+  await arrived;
+  await server.unrepeatable.ended(60_000, KEPT);
+  expect(begun).toBe(0);
+  access.serving = isKept;
+  server.unrepeatable.resume();
+  expect([(await asked).status, begun]).toEqual([status, Number(isKept)]);
+});

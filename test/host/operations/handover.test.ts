@@ -164,6 +164,13 @@ describe("a handover", () => {
     expect(pools.get(A)!.serving).toBe(true);
   });
 
+  it("lets no handler that runs once begin until the pool has moved", async () => {
+    const calls: string[] = [];
+    const note = (what: string) => () => void calls.push(`${what} ${pools.get(A)!.serving}`);
+    await handover({ onceHandlers: { pause: note("pause"), resume: note("resume") } }).run(asking());
+    expect(calls).toEqual(["pause true", "resume false"]);
+  });
+
   it("does not wait for uploads if the pool's program is down, because they cannot end here", async () => {
     const never = new Promise<boolean>(() => undefined);
     const stuck = handover({ unrepeatableEnd: () => never });
