@@ -224,7 +224,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
         done(late ?? undefined);
       };
       const { paused } = unrepeatable;
-      if (paused !== null && runsOnce(request)) paused.then(begin).catch(done);
+      if (paused !== null && runsOnce(request)) void paused.then(begin);
       else begin();
     } catch (error) {
       done(error as Error);
