@@ -1,6 +1,6 @@
 /** Notices that an application or a server answers each writing request with an error, as after a typo in a new version. */
-import type { Clock } from "../../shared/clock.ts";
-import { FAILS_WRITES } from "../../shared/wire/program-report.ts";
+import type { Clock } from "../../../shared/clock.ts";
+import { FAILS_WRITES } from "../../../shared/wire/program-report.ts";
 
 const IN_A_ROW = 20;
 /** Without further requests nobody knows whether the cause has gone. */

@@ -3,7 +3,7 @@
  * stops the earlier one, and it would write after its client has got a refusal.
  */
 import type { IncomingHttpHeaders } from "node:http";
-import { ATTEMPT_HEADER, parseRequestNumber, readCount, REQUEST_HEADER } from "../../shared/wire/headers.ts";
+import { ATTEMPT_HEADER, parseRequestNumber, readCount, REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 
 const MAX_REQUESTS = 20_000;
 
