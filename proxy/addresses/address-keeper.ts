@@ -25,14 +25,8 @@ import {
   type Writer,
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
-import {
-  holdersOf,
-  reportOf,
-  stepHolders,
-  unheardProxies,
-  whyMoved,
-  type HolderEvent,
-} from "../core/addresses/step-holders.ts";
+import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
+import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers } from "./address-movers.ts";
 import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";

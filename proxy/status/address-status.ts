@@ -3,7 +3,8 @@ import type { OwnedAddress } from "../../shared/config/floating-addresses.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { HolderRules, HolderState } from "../core/addresses/holder-state.ts";
-import { isCutOff, missedBeats, proxyAt, unableFor } from "../core/addresses/step-holders.ts";
+import { missedBeats, unableFor } from "../core/addresses/explain-holders.ts";
+import { isCutOff, proxyAt } from "../core/addresses/step-holders.ts";
 import type { AddressStatus as ToldAddress } from "./status-view.ts";
 
 /** Proxies of this version say whether there is a rival. */

@@ -34,7 +34,7 @@ it("a proxy that only doubts the primary takes no address from one that has give
 });
 
 it.each([2, 3])(
-  "of %i proxies the holder announces again after one that was cut off has given up, and then rests",
+  "the holder among %i proxies announces again after one that was cut off has given up, and then rests",
   (count) => {
     const world = new HolderWorld(count, 1);
     const announced = (): number => world.announcements(FIRST, "10.0.0.100");

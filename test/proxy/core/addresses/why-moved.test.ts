@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
 import { newHolderState, type HolderReport, type HolderState } from "../../../../proxy/core/addresses/holder-state.ts";
-import { missedBeats, stepHolders, unheardProxies, whyMoved } from "../../../../proxy/core/addresses/step-holders.ts";
+import { missedBeats, unheardProxies, whyMoved } from "../../../../proxy/core/addresses/explain-holders.ts";
+import { stepHolders } from "../../../../proxy/core/addresses/step-holders.ts";
 
 const [FIRST, SECOND] = ["proxy-1", "proxy-2"] as NodeId[] as [NodeId, NodeId];
 const address = "10.0.0.100";
