@@ -41,7 +41,10 @@ export class JobLinks {
     const { scheduler } = this.#world;
     const hosts = this.#hosts;
     const client = {
-      config: { pools: [] },
+      // The simulated operator repeats a command by itself, so the command neither waits nor finds another primary.
+      config: { pools: [], takeover: { timeoutMs: 0 } },
+      clock: { monotonicMs: () => 0, after: (_: number, run: () => void) => (queueMicrotask(run), () => undefined) },
+      snapshot: () => Promise.reject(new HotspareError("HS_NOT_PRIMARY", { pool: "main" })),
       requireSnapshot: async () => ({ hosts: hosts.map(replyOf) }),
       send: async (_: "work", { id: to }: { readonly id: NodeId }, body: Work["body"], timeoutMs: number) => {
         const result = await this.#send({ to, body, timeoutMs }, (ms, run) => scheduler.after(ms, run));
