@@ -107,12 +107,17 @@ export const mayHold = ({ fitness }: Member, address: string): boolean =>
 
 const mayTake = (member: Member, address: string): boolean => member.fitness.ready && mayHold(member, address);
 
+/** After a long outage of all, proxies recover seconds apart, as when they read new certificates. Many requests wait at the holder. */
+const RECOVERY_MS = 8000;
+
 /** A holder without a host keeps an address while no other proxy has been better off for some time. */
 function mayKeep(holder: Member, address: string, members: readonly Member[]): boolean {
   if (!mayHold(holder, address)) return false;
   if (holder.fitness.routed || holder.routedForMs < UNROUTED_MS) return true;
+  const leadMs = ({ routedForMs }: Member): number =>
+    holder.routedForMs - routedForMs >= READY_MS ? RECOVERY_MS : UNROUTED_MS;
   return !members.some(
-    (member) => mayTake(member, address) && member.fitness.routed && member.routedForMs >= UNROUTED_MS,
+    (member) => mayTake(member, address) && member.fitness.routed && member.routedForMs >= leadMs(member),
   );
 }
 

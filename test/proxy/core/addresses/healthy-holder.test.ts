@@ -51,3 +51,18 @@ it.each([2, 3])(
     expect([world.layout(), after > before, announced()]).toEqual([[[FIRST]], true, after]);
   },
 );
+
+it.each([
+  [5000, FIRST],
+  [9000, SECOND],
+])(
+  "a holder that recovers %i ms after the others from a long outage of all leaves the address at %s",
+  (lateMs, holder) => {
+    const world = settled();
+    for (const id of world.ids) world.change(id, { routed: false });
+    world.run(20_000);
+    world.change(SECOND, { routed: true });
+    world.run(lateMs);
+    expect(world.layout()).toEqual([[holder]]);
+  },
+);
