@@ -131,7 +131,9 @@ function unheldLine({ ip, on, able, problems }: ClusterAddress, proxies: JudgedV
   const mend =
     problems.length > 0
       ? `repair one of the machines that could not take ${ip} over, as described there`
-      : `start a proxy${on === null ? "" : ", and its helper: systemctl start hotspare-addresses@<proxy>"}`;
+      : able.length > 0
+        ? "let a host serve a pool: no proxy takes an address while it has none"
+        : `start a proxy${on === null ? "" : ", and its helper: systemctl start hotspare-addresses@<proxy>"}`;
   if (on === null) return passingError(SUBJECT, `no proxy can move ${ip}: ${STILL_ROUTED}`, mend);
   return passingError(SUBJECT, `no proxy has ${ip}, so clients do not reach the cluster there`, mend);
 }
