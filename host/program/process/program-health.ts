@@ -7,7 +7,7 @@ import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import { KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
-import { FailedWrites } from "../../app/http/failed-writes.ts";
+import { FailedWrites } from "../../app/calls/failed-writes.ts";
 import { LastError } from "./last-error.ts";
 import type { ProgramFailures } from "./program-failures.ts";
 import { problemOfLine } from "./program-problem.ts";
