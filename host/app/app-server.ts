@@ -157,8 +157,9 @@ function countFailedWrites({ fastify, failedWrites }: AppServer, access: PoolAcc
   access.on("standby", () => failedWrites.forget());
   fastify.addHook("onSend", ({ method }, { statusCode }, payload, done) => {
     // The host itself answers 503 and 507, when it is overloaded or the vault refuses.
-    const isOwn = statusCode !== 503 && statusCode !== 507 && access.serving;
-    if (isOwn && !SAFE_METHODS.has(method)) failedWrites.heard(statusCode);
+    const isOfHost = statusCode === 503 || statusCode === 507 || !access.serving;
+    const isDropped = statusCode === 502 && typeof payload === "string" && payload.includes("HS_OUTCOME_UNKNOWN");
+    if (!isOfHost && !isDropped && !SAFE_METHODS.has(method)) failedWrites.heard(statusCode);
     done(null, payload);
   });
 }

@@ -851,3 +851,10 @@ it("an attempt that arrives after a later one does not run, although that one wr
     statuses.push((await send(address, "/", { "hotspare-request": NUMBER, "hotspare-attempt": attempt }))?.status);
   expect([statuses, runs]).toEqual([[200, 502, 200, 200], 3]);
 });
+
+it("attempts that the host drops after a partition do not count as errors of the application", async () => {
+  const { address, server } = await start((app) => void app.post("/", async () => "ok"));
+  await send(address, "/", { "hotspare-request": NUMBER, "hotspare-attempt": "2" });
+  for (let count = 0; count < 20; count += 1) await send(address, "/", { "hotspare-request": NUMBER });
+  expect(server.failedWrites.problem).toBeNull();
+});
