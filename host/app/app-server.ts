@@ -124,7 +124,7 @@ export class AppServer {
   private constructor({ access, log, clock, bodyLimitBytes = BODY_LIMIT_BYTES, trustedProxies }: AppServerOptions) {
     this.pool = access.id;
     this.unrepeatable = new UnrepeatableRequests(clock);
-    // Proxies must hear that those handlers have not begun before they hear of the next primary.
+    // Proxies must hear that the paused handlers have not begun before they hear of the next primary.
     access.on("standby", () => this.unrepeatable.resume());
     this.failedWrites = new FailedWrites(clock);
     this.fastify = Fastify({
@@ -252,7 +252,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   fastify.addHook("onError", (request, _reply, error, done) => {
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
-    // That is what a handler throws which takes a promise for its result.
+    // A handler that uses a promise in place of its result usually throws a TypeError.
     if (scope !== null && error instanceof TypeError) slips.unused(scope.calls.unawaited, request);
     done();
   });

@@ -52,7 +52,7 @@ export const rivalOf = (state: string | undefined): string | null =>
 /** Returns whether another machine answered when this one asked for the address. */
 const isTaken = (state: string | undefined): boolean => /^(?:(?:free|checking):)?taken:/.test(state ?? "");
 
-/** Nobody must take the address from that machine, as from a foreign one. */
+/** Names the proxy whose machine has answered. An operator would otherwise take it for a foreign one, and remove its address. */
 function unheardHolder(told: string | undefined, state: Known["state"]): string | null {
   const proxy = isTaken(told) ? proxyAt(state, told?.split(":").at(-1)?.replaceAll("-", ":") ?? "") : null;
   return proxy === null

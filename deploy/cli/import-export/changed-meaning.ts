@@ -13,7 +13,7 @@ export const MAY_DIFFER = "it may give other results, because";
 
 const ALL_COLUMNS = /(?:\bSELECT|\bDISTINCT|\bALL|[,.]) ?\*|\bNATURAL\b/;
 
-/** Returns why; `null`: it means the same. */
+/** Returns why; `null`: none of these changes concerns it. */
 export function changedMeaning({ type, sql }: Definition, { widened, uncollated }: ChangedTables): string | null {
   if (type !== "view" && type !== "trigger") return null;
   const wider = ALL_COLUMNS.test(bareSql(sql)) ? widened.filter((table) => mentions(sql, table)) : [];
