@@ -21,6 +21,7 @@ import {
   READY_MS,
   type HolderFitness,
   type HolderRules,
+  type Prospect,
   type SharedAddress,
   type Writer,
 } from "../core/addresses/holder-state.ts";
@@ -59,6 +60,9 @@ export interface Service {
   readonly doubts: boolean;
   /** `null`: no pool has a host. */
   readonly writer: Writer | null;
+  readonly prospect: Prospect;
+  /** When it sent the last heartbeat that one of its primaries has answered. */
+  readonly answeredMs: number;
   /** Grows when a pool gets another primary. */
   readonly epochs: number;
 }
@@ -290,9 +294,9 @@ export class AddressKeeper {
 
   #fitness(): HolderFitness {
     const { clock, service } = this.#options;
-    const { accepts, someRouted, allRouted } = service();
+    const { accepts, someRouted, allRouted, prospect } = service();
     const nowMs = clock.monotonicMs();
-    if (someRouted) this.#routedMs = nowMs;
+    if (someRouted || prospect === "takeover") this.#routedMs = nowMs;
     const states = this.#movers?.states();
     return {
       ready: this.#beats !== null && nowMs - this.#routedMs < READY_MS,

@@ -2,8 +2,10 @@
 import type { Config } from "../../shared/config/settings/config.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { exclusionReason } from "../../shared/formats/revisions/decisions.ts";
-import { READY_MS, type Writer } from "../core/addresses/holder-state.ts";
+import { READY_MS, type Prospect, type Writer } from "../core/addresses/holder-state.ts";
 import type { HostHealth } from "../core/health/host-health.ts";
+import { isTakingOver } from "../core/failover/decide-takeover.ts";
+import type { PoolView } from "../core/failover/pool-view.ts";
 import type { PeerProxy } from "../core/failover/peer-opinions.ts";
 import { allPoolsRouted, type ProxyState } from "../core/step.ts";
 import { isShutOut, type ProxyStatus } from "../status/proxy-status.ts";
@@ -34,9 +36,26 @@ export function serviceOf(
     allRouted: allPoolsRouted(state) && !isStranded && !isRefused && !isWorse && trusted === routed.size,
     doubts: [...routed].some((host) => state.hosts.get(host)?.verdict.type === "suspect"),
     writer,
+    prospect: isRefused ? "none" : prospectOf(state),
+    answeredMs: Math.max(...[...routed].flatMap((host) => state.hosts.get(host)?.report?.sentMs ?? [])),
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };
 }
+
+function prospectOf({ hosts, pools, routes }: ProxyState): Prospect {
+  const waiting = [...pools.values()].filter(({ pool, state }) => !routes.get(pool) && state !== "exported");
+  const able = [...hosts.values()].filter(({ verdict, report }) => verdict.type !== "down" && report?.body.probe.ok);
+  if (waiting.length === 0 || able.length === 0) return "none";
+  if (waiting.some((view) => able.some((health) => isTakingOver(health, view, hosts)))) return "takeover";
+  return waiting.every((view) => worksElsewhere(view)) ? "elsewhere" : "standby";
+}
+
+/** A standby may notice the last writes of a dead primary so much later. */
+const NOTICED_MS = 2000;
+
+const worksElsewhere = ({ incident, standbyVotes }: PoolView): boolean =>
+  incident !== null &&
+  standbyVotes.some(({ aliveMs }) => aliveMs !== undefined && aliveMs > incident.troubleMs + NOTICED_MS);
 
 const EXPIRED = /^(?:tls\.\w+\.cert, )*tls\.public\.cert[,:].*the certificate of .* expired on /;
 

@@ -4,17 +4,18 @@
  * serve, and the older claim ends with the next beat that its owner hears. Pure.
  */
 import type { NodeId } from "../../../shared/ids.ts";
-import { READY_MS, UNROUTED_MS, type HolderFitness } from "./holder-state.ts";
+import { READY_MS, UNROUTED_MS, type HolderFitness, type Prospect } from "./holder-state.ts";
 
 /** What a proxy knows that hears no other one. */
 export interface Solitude {
   /** Number of configured proxies. */
   readonly proxies: number;
   readonly forMs: number;
-  /** How long it has had no host that can write to the vault; 0: it has one. */
+  /** How long it has had no host that serves or takes over, and can write to the vault; 0: it has one. */
   readonly idleMs: number;
   /** Its host has written to the vault since it became alone. */
   readonly isProven: boolean;
+  readonly prospect: Prospect;
 }
 
 /**
@@ -23,14 +24,15 @@ export interface Solitude {
  * cut off, too. Only the vault shows that: there a host writes, or learns that it was deposed.
  *
  * Of two proxies, the one that is left is as likely the survivor, and its host needs a moment to take over. Several others
- * seldom fail at once, so a third one first finds out whether it still reaches a host that writes.
+ * seldom fail at once, so a third one first finds out whether it still reaches a host that writes. It keeps its own
+ * addresses while a standby may take over, because requests wait for that.
  */
-export function allowedAlone({ proxies, forMs, idleMs, isProven }: Solitude): "all" | "its own" | "none" {
+export function allowedAlone({ proxies, forMs, idleMs, isProven, prospect }: Solitude): "all" | "its own" | "none" {
   if (proxies === 1) return "all";
-  if (proxies === 2) return idleMs < READY_MS ? "all" : "none";
+  if (proxies === 2) return idleMs < (prospect === "elsewhere" ? UNROUTED_MS : READY_MS) ? "all" : "none";
   if (forMs < UNROUTED_MS) return "its own";
-  if (idleMs >= UNROUTED_MS) return "none";
-  return isProven ? "all" : "its own";
+  if (idleMs >= (prospect === "standby" ? READY_MS : UNROUTED_MS)) return "none";
+  return isProven || prospect === "takeover" ? "all" : "its own";
 }
 
 /** A living proxy. */

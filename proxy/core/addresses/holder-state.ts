@@ -63,6 +63,12 @@ export interface Writer {
   readonly wroteMs: number;
 }
 
+/**
+ * What a proxy can expect for pools without a host. `takeover`: a host that it reaches, and that writes to the vault, takes
+ * one over. `standby`: such a host could. `elsewhere`: that host sees in the vault that the primaries still work.
+ */
+export type Prospect = "takeover" | "standby" | "elsewhere" | "none";
+
 /** `term`: grows with each takeover, so that of two claims the newer one is known. */
 export interface AddressClaim {
   readonly address: string;
@@ -116,6 +122,9 @@ export interface HolderState {
   readonly writerMs: number;
   /** How long ago that was when it last looked: of a pause since then it knows nothing. */
   readonly idleMs: number;
+  readonly prospect: Prospect;
+  /** When it sent the last heartbeat that one of its primaries has answered. */
+  readonly answeredMs: number;
   /** Since when it has heard no other proxy; `null`: it hears one. */
   readonly aloneMs: number | null;
   /** When it last heard another proxy again after it had heard none. */
@@ -155,6 +164,8 @@ export const newHolderState = (nowMs: number): HolderState => ({
   wroteMs: null,
   writerMs: Number.NEGATIVE_INFINITY,
   idleMs: Number.POSITIVE_INFINITY,
+  prospect: "none",
+  answeredMs: Number.NEGATIVE_INFINITY,
   aloneMs: nowMs,
   joinedMs: nowMs,
   routedMs: nowMs,
@@ -187,10 +198,33 @@ const RECLAIM_MS = [3000, 6000, 12_000, 24_000];
 
 /**
  * Returns whether it is time for that. A silent proxy may be cut off, and lead an address to its machine before it finds that out.
- * Nothing would lead a routed address back. A holder that is alone first waits until it would have given up if it were that one.
+ * Nothing would lead a routed address back. A holder that is alone first waits until it would have given up if it were that one,
+ * unless it is one of two and still reaches a primary: the other one cannot depose that.
  */
-export const mayHaveBeenTaken = (before: HolderState, { peers, seenMs, aloneMs }: HolderState): boolean =>
-  [...peers].some(([id, { heardMs, isRefused }]) => {
+export function mayHaveBeenTaken(before: HolderState, state: HolderState, { proxies }: HolderRules): boolean {
+  const { peers, seenMs, aloneMs, idleMs } = state;
+  const isSure = aloneMs === null || (proxies.length === 2 && idleMs === 0 && reachesPrimary(state));
+  return [...peers].some(([id, { heardMs, isRefused }]) => {
     const [wasMs, isMs] = [before.seenMs - (before.peers.get(id)?.heardMs ?? heardMs), seenMs - heardMs];
-    return !isRefused && RECLAIM_MS.some((ms) => wasMs < ms && isMs >= ms && (aloneMs === null || ms > READY_MS));
+    return !isRefused && RECLAIM_MS.some((ms) => wasMs < ms && isMs >= ms && (isSure || ms > READY_MS));
   });
+}
+
+/** Returns whether a primary has answered since the beats of all other proxies ceased. */
+const reachesPrimary = ({ peers, answeredMs }: HolderState): boolean =>
+  [...peers.values()].every(({ heardMs }) => answeredMs > heardMs + BEAT_MS);
+
+/** So long one proxy of two waits for that answer: a little more than the usual time between two heartbeats. */
+const ANSWER_MS = 300;
+
+/**
+ * Returns how a proxy takes the address of a silent one. `asking`: it may be cut off itself, and the holder may still answer
+ * its neighbours. Of several proxies that is likely; of two, if the primary has gone silent together with the other one.
+ */
+export function wayToTake(state: HolderState, { proxies }: HolderRules): "at once" | "asking" | "not yet" {
+  const { aloneMs, seenMs, peers } = state;
+  if (aloneMs === null) return "at once";
+  if (proxies.length > 2) return "asking";
+  if (reachesPrimary(state) || [...peers.values()].every(({ isRefused }) => isRefused)) return "at once";
+  return seenMs - aloneMs < ANSWER_MS ? "not yet" : "asking";
+}

@@ -15,6 +15,7 @@ import {
   PASSING_MS,
   SILENT_MS,
   silentLimitMs,
+  wayToTake,
   type AddressClaim,
   type HolderFitness,
   type HolderPeer,
@@ -22,6 +23,7 @@ import {
   type HolderRules,
   type HolderState,
   type Passing,
+  type Prospect,
   type Writer,
 } from "./holder-state.ts";
 
@@ -31,6 +33,8 @@ export type HolderEvent =
       readonly type: "own";
       readonly fitness: HolderFitness;
       readonly writer: Writer | null;
+      readonly prospect: Prospect;
+      readonly answeredMs: number;
       readonly epochs: number;
       readonly doubts: boolean;
     }
@@ -68,11 +72,13 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
     event.type === "rival" &&
     event.address === address &&
     !contested.has(address) &&
+    // Or this proxy is cut off, and the holder leads its address back.
+    !(isAlone && told.idleMs > 0) &&
     nowMs - (told.defendedMs.get(address) ?? Number.NEGATIVE_INFINITY) >= DEFEND_MS;
   const defended = [...claims.keys()].filter((address) => defends(address));
   const isLate = (address: string): boolean =>
     returns ||
-    mayHaveBeenTaken(state, told) ||
+    mayHaveBeenTaken(state, told, rules) ||
     defended.includes(address) ||
     !state.claims.has(address) ||
     contested.has(address) !== state.contested.has(address);
@@ -114,7 +120,7 @@ export const isCutOff = (state: HolderState, nowMs: number, rules: HolderRules):
   allowedNow(state, nowMs, rules) === "none";
 
 const allowedNow = (
-  { aloneMs, wroteMs, idleMs }: HolderState,
+  { aloneMs, wroteMs, idleMs, prospect }: HolderState,
   nowMs: number,
   { proxies }: HolderRules,
 ): ReturnType<typeof allowedAlone> =>
@@ -124,6 +130,7 @@ const allowedNow = (
         proxies: proxies.length,
         forMs: nowMs - aloneMs,
         idleMs,
+        prospect,
         isProven: wroteMs !== null && wroteMs > aloneMs,
       });
 
@@ -169,7 +176,9 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
         ...state,
         own: event.fitness,
         doubts: event.doubts,
-        ...withWriter(state, event.writer, nowMs),
+        prospect: event.prospect,
+        answeredMs: event.answeredMs,
+        ...withWriter(state, event, nowMs),
         ...withHandover(state, event, nowMs),
         routedMs: sinceMs(state.own, event.fitness, state.routedMs, nowMs),
       };
@@ -214,10 +223,10 @@ function withHandover(
 /** A host notices late that it cannot write, and then says since when. */
 function withWriter(
   { writerMs: lastMs }: HolderState,
-  writer: Writer | null,
+  { writer, prospect }: Extract<HolderEvent, { type: "own" }>,
   nowMs: number,
 ): Pick<HolderState, "wroteMs" | "writerMs" | "idleMs"> {
-  const writerMs = writer === null ? lastMs : writer.writes ? nowMs : writer.wroteMs;
+  const writerMs = prospect === "takeover" || writer?.writes === true ? nowMs : (writer?.wroteMs ?? lastMs);
   return { wroteMs: writer?.wroteMs ?? null, writerMs, idleMs: nowMs - writerMs };
 }
 
@@ -295,9 +304,8 @@ function claimsOf(
     if (!takes || allowed !== "all" || !mayBegin(state, address, members, nowMs, rules)) continue;
     if (!isSure(state, address, present.get(address), nowMs)) continue;
     const term = state.terms.get(address) ?? 0;
-    // Of several proxies one that is alone is probably cut off, and the holder may still answer its neighbours.
-    const asksFirst = term === 0 || (state.aloneMs !== null && rules.proxies.length > 2);
-    claims.set(address, asksFirst ? 0 : term + 1);
+    const way = term === 0 ? "asking" : wayToTake(state, rules);
+    if (way !== "not yet") claims.set(address, way === "asking" ? 0 : term + 1);
   }
   return claims;
 }

@@ -253,7 +253,7 @@ function askStandbys(view: PoolView, { hosts, nowMs, settings, rules }: Failover
   return { ...decided({ ...view, standbysAsked, voteDueMs }, waitingState(view, hosts), voteDueMs), ask };
 }
 
-function isTakingOver({ host, report }: HostHealth, view: PoolView, hosts: Hosts): boolean {
+export function isTakingOver({ host, report }: HostHealth, view: PoolView, hosts: Hosts): boolean {
   if (report === null || isDownFor(view, host, hosts)) return false;
   const entry = poolReportOf(report.body, view.pool);
   return entry !== null && (entry.takingOver || entry.role === "taking-over");

@@ -55,6 +55,8 @@ export interface StandbyVote {
   readonly verdict: Answer<"vote">["verdict"];
   readonly reason: string;
   readonly receivedMs: number;
+  /** Of the verdict `alive`: when the standby last saw a sign of the owner. */
+  readonly aliveMs?: number;
   /** Wall time, for people. */
   readonly seenAtMs: number;
 }

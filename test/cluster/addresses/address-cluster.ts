@@ -27,6 +27,8 @@ export type Part = "proxy" | "host" | "helper" | "member";
 export type Mover = (address: string, machine: string, folder: string) => readonly string[];
 
 export interface AddressShape {
+  /** The machines with a proxy. Default: three. */
+  readonly machines?: readonly string[];
   /** Number of floating addresses. */
   readonly addresses?: number;
   /** Of the floating addresses; the proxies talk to one another over IPv4. */
@@ -48,6 +50,7 @@ export class AddressCluster {
   readonly folder = mkdtempSync(join(tmpdir(), "hotspare-addresses-"));
   readonly config = join(this.folder, "hotspare.yaml");
   readonly addresses: readonly string[];
+  readonly #machines: readonly string[];
   readonly #hosts: readonly string[];
   readonly #onMembers: boolean;
   readonly #mover: Mover | undefined;
@@ -58,6 +61,7 @@ export class AddressCluster {
   #lines: Interface | null = null;
 
   constructor({
+    machines = MACHINES,
     addresses = 1,
     version = "IPv4",
     extra = "",
@@ -69,7 +73,8 @@ export class AddressCluster {
     this.#mover = mover;
     this.#onMembers = onMembers;
     this.#way = move === undefined ? "on: eth0" : `move: ${JSON.stringify(move)}`;
-    this.#hosts = hostApart ? [APART] : MACHINES;
+    this.#hosts = hostApart ? [APART] : machines;
+    this.#machines = machines;
     process.once("exit", this.#onExit);
     this.addresses = Array.from({ length: addresses }, (_, at) => this.lan.floating(at + 1, version));
     writeFileSync(this.config, this.#yaml(extra));
@@ -86,7 +91,7 @@ export class AddressCluster {
 
   startAll(): void {
     for (const machine of this.#hosts) this.start("host", machine);
-    for (const machine of MACHINES) for (const part of ["helper", "proxy"] as const) this.start(part, machine);
+    for (const machine of this.#machines) for (const part of ["helper", "proxy"] as const) this.start(part, machine);
   }
 
   start(part: Part, machine: string, helper = HELPER): void {
@@ -250,7 +255,7 @@ export class AddressCluster {
       'tokens: [{ id: everybody, sha256: none, spaces: "*", rights: [read, write, manage] }]',
       ...(this.#mover === undefined ? [this.#floating()] : []),
       "proxies:",
-      ...MACHINES.map(
+      ...this.#machines.map(
         (one) =>
           `  - { id: proxy-${one}, listen: "[::]:8080", advertise: ${at(one, 8080)}, admin: "127.0.0.1:809${one}", gossip: ${at(one, 8090)} }`,
       ),

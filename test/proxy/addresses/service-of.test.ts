@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { serviceOf } from "../../../proxy/addresses/service-of.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
-import { A, primary, SELF, World } from "../core/world.ts";
+import { A, B, C, fence, primary, report, SELF, World } from "../core/world.ts";
 
 type Probe = HostReport["probe"];
 
@@ -72,4 +72,15 @@ it("a proxy whose certificate for clients has expired is worse off only than a l
     [true, true],
     [true, true],
   ]);
+});
+
+it("a proxy without a primary counts only on hosts that it reaches, and that write to the vault", () => {
+  const world = new World().atWork().dead(A).dead(C);
+  const prospect = (): string => serviceOf(world.state, SELF, SERVING, { data: null }, []).prospect;
+  const takingOver = { fence: fence(A, 1), takingOver: true };
+  expect(prospect()).toBe("standby");
+  world.after(1).heard(B, report(B, takingOver));
+  expect(prospect()).toBe("takeover");
+  world.after(1).heard(B, report(B, takingOver, { probe: { ...LATE, ageMs: 2500 } }));
+  expect(prospect()).toBe("none");
 });

@@ -7,7 +7,7 @@ const SEEMS_TO_WRITE = { idleMs: 0, isProven: false };
 const LOST_ITS_HOST = { idleMs: 500, isProven: false };
 const NO_HOST = { idleMs: 60_000, isProven: false };
 
-it.each<[string, Solitude, ReturnType<typeof allowedAlone>]>([
+it.each<[string, Omit<Solitude, "prospect">, ReturnType<typeof allowedAlone>]>([
   ["a single proxy may have all addresses", { proxies: 1, forMs: 60_000, ...NO_HOST }, "all"],
   [
     "the survivor of two proxies may have all addresses while its host writes",
@@ -55,5 +55,5 @@ it.each<[string, Solitude, ReturnType<typeof allowedAlone>]>([
     "all",
   ],
 ])("%s", (_, solitude, allowed) => {
-  expect(allowedAlone(solitude)).toBe(allowed);
+  expect(allowedAlone({ ...solitude, prospect: "none" })).toBe(allowed);
 });

@@ -4,6 +4,7 @@ import {
   BEAT_MS,
   newHolderState,
   type HolderReport,
+  type Prospect,
   type SharedAddress,
   type HolderState,
 } from "../../../../proxy/core/addresses/holder-state.ts";
@@ -25,6 +26,7 @@ interface Proxy {
   ready: boolean;
   /** A host to which it sends requests answers late. */
   doubts?: boolean;
+  prospect?: Prospect;
   leaving: boolean;
   shares: readonly SharedAddress[];
   able: readonly string[];
@@ -118,7 +120,10 @@ export class HolderWorld {
   change(
     id: NodeId,
     how: Partial<
-      Pick<Proxy, "routed" | "serves" | "writes" | "ready" | "leaving" | "shares" | "able" | "barred" | "doubts">
+      Pick<
+        Proxy,
+        "routed" | "serves" | "writes" | "ready" | "leaving" | "shares" | "able" | "barred" | "doubts" | "prospect"
+      >
     >,
   ): void {
     Object.assign(this.#of(id), how);
@@ -138,6 +143,8 @@ export class HolderWorld {
           type: "own",
           fitness: { ready, routed, leaving, shares, able },
           writer,
+          prospect: proxy.prospect ?? "none",
+          answeredMs: serves && proxy.doubts !== true ? this.nowMs : 0,
           epochs: this.epochs,
           doubts: proxy.doubts ?? false,
         });
@@ -150,6 +157,11 @@ export class HolderWorld {
   /** The proxies that claim the address and run, a paused one included: its machine still has it for a moment. */
   claimants(address: string): readonly NodeId[] {
     return this.ids.filter((id) => this.#of(id).running === "yes" && this.#of(id).state.claims.has(address));
+  }
+
+  /** Whether its machine first asks the network, and has no answer yet. */
+  asks(id: NodeId, address: string): boolean {
+    return this.#of(id).state.claims.get(address) === 0;
   }
 
   /** The claimants of each address. */

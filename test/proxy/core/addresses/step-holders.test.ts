@@ -63,7 +63,7 @@ describe("the holder of a floating address", () => {
       ({ type: "beat", from, report: { ...fitness, claims: [{ address, term }] } }) as const;
     const own = stepHolders(
       newHolderState(0),
-      { type: "own", fitness, writer: null, doubts: false, epochs: 1 },
+      { type: "own", fitness, writer: null, prospect: "none", answeredMs: 0, doubts: false, epochs: 1 },
       0,
       rules,
     );
