@@ -3,19 +3,19 @@
  * which it rests is published. Nothing is loaded into the program.
  */
 import { Agent, IncomingMessage, METHODS, type OutgoingHttpHeaders, type ServerResponse } from "node:http";
-import { connect, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { FastifyBaseLogger, FastifyReply, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../shared/errors.ts";
-import { REQUEST_HEADER, isReservedHeader } from "../../shared/wire/headers.ts";
+import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { PROBLEM_TYPE, problemOf } from "../../shared/wire/problem.ts";
 import type { LoadedApp } from "../app/app.ts";
 import { fileTables } from "../app/files/file-tables.ts";
 import { jobTables } from "../app/jobs/tables/job-tables.ts";
 import type { Pool } from "../app/pool.ts";
 import { identify, lineOf, scopedKey } from "../app/request-identity.ts";
+import { passUpgrade } from "./pass-upgrade.ts";
 import {
   answerHeaders,
   bodyOf,
@@ -27,7 +27,7 @@ import {
   type ProgramRequest,
 } from "./program-exchange.ts";
 import type { ProgramRunner } from "./program-runner.ts";
-import { connectionError, type RunningProgram } from "./running-program.ts";
+import type { RunningProgram } from "./running-program.ts";
 import { programStarts } from "./tables/program-starts.ts";
 import { replacedBlocks } from "./tables/replaced-blocks.ts";
 import { programParts } from "./tables/program-parts.ts";
@@ -73,7 +73,8 @@ export function programApp(options: ProgramAppOptions): ProgramApp {
       app.all("/*", (request, reply) => own.answer(request, reply));
       app.server.on(
         "upgrade",
-        (request: IncomingMessage, client: Duplex, head: Buffer) => void own.upgrade(request, client, head),
+        (request: IncomingMessage, client: Duplex, head: Buffer) =>
+          void passUpgrade(options.runner()?.running ?? null, request, client, head),
       );
     },
     send: async (request, key) => {
@@ -277,39 +278,6 @@ class ProgramAnswers {
       keepMs,
       isStored,
     };
-  }
-
-  /**
-   * Connects a WebSocket with the program. What the program sends waits like an answer. If the program ends, the connection
-   * is reset, and the proxy tells the client to connect anew.
-   */
-  async upgrade(request: IncomingMessage, client: Duplex, head: Buffer): Promise<void> {
-    const program = await this.#options.runner()?.running?.catch(() => null);
-    if (!program) return void client.destroy();
-    const upstream = connect(program.port, "127.0.0.1");
-    const lines = request.rawHeaders
-      .map((text, index, all) => (index % 2 === 0 ? "" : `${all[index - 1]}: ${text}\r\n`))
-      .filter((line) => !isReservedHeader(line))
-      .join("");
-    upstream.write(`${request.method} ${request.url} HTTP/1.1\r\n${lines}\r\n`);
-    upstream.write(head);
-    client.on("error", () => undefined).on("close", () => upstream.destroy());
-    client.pipe(upstream);
-    let isOver = false;
-    try {
-      for await (const piece of upstream) {
-        await program.scanTouched();
-        await program.gate.flushed();
-        client.write(piece as Buffer);
-      }
-    } catch {
-      // The connection broke, or nothing that the program writes counts any more. It may still listen for a moment.
-      isOver = true;
-    }
-    upstream.destroy();
-    if (client instanceof Socket && (isOver || (await connectionError(program.port)) !== null))
-      client.resetAndDestroy();
-    else client.end(() => client.destroy());
   }
 }
 
