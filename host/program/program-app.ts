@@ -5,12 +5,14 @@
 import { Agent, IncomingMessage, METHODS, type OutgoingHttpHeaders, type ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { finished } from "node:stream/promises";
 import type { FastifyBaseLogger, FastifyReply, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { PROBLEM_TYPE, problemOf } from "../../shared/wire/problem.ts";
 import type { LoadedApp } from "../app/app.ts";
+import { RequestHash } from "../app/body/request-hash.ts";
 import { fileTables } from "../app/files/file-tables.ts";
 import { jobTables } from "../app/jobs/tables/job-tables.ts";
 import type { Pool } from "../app/pool.ts";
@@ -70,6 +72,7 @@ export function programApp(options: ProgramAppOptions): ProgramApp {
       // Servers of calendars, files and repositories know more methods than Fastify, such as PROPFIND.
       for (const method of METHODS)
         if (!app.supportedMethods.includes(method)) app.addHttpMethod(method, { hasBody: true });
+      app.addHook("onRequest", ({ raw }, _reply, done) => (own.hash(raw), done()));
       app.all("/*", (request, reply) => own.answer(request, reply));
       app.server.on(
         "upgrade",
@@ -92,7 +95,7 @@ class ProgramAnswers {
   readonly #fresh = new Agent({ keepAlive: false });
   /** A request whose connection broke may come again while the first attempt still runs. */
   readonly #writing = new Map<string, Promise<WholeAnswer | null>>();
-
+  readonly #hashes = new WeakMap<ProgramRequest["raw"], RequestHash>();
   readonly #log: FastifyBaseLogger;
   #unnamed = 0;
   #hasToldOfStream = false;
@@ -101,6 +104,11 @@ class ProgramAnswers {
     this.#log = log;
     this.#options = options;
     this.#pool = pool;
+  }
+
+  /** Call it before the body arrives. Only a client can use its key for another request. */
+  hash(raw: IncomingMessage): void {
+    if (raw.headers["idempotency-key"] !== undefined) this.#hashes.set(raw, new RequestHash(raw));
   }
 
   async answer(request: FastifyRequest, reply: FastifyReply): Promise<unknown> {
@@ -188,7 +196,15 @@ class ProgramAnswers {
     if (identity === null) return await this.#write(program, request, { key: this.#nextName(), keepMs: 0 });
     const key = scopedKey(identity.source, identity.scope, null);
     const keepMs = this.#options.keepMs[`${identity.source}Ms`];
-    return (await this.#once(program, request, { key, keepMs })) ?? unknownOutcome();
+    const answer = (await this.#once(program, request, { key, keepMs })) ?? unknownOutcome();
+    const hash = this.#hashes.get(raw);
+    if (hash === undefined || answer.requestHash === undefined) return answer;
+    if (hash.rest !== null)
+      await finished(raw.resume()).catch(() => {
+        throw new Unanswered();
+      });
+    if (hash.digest() !== answer.requestHash) throw new HotspareError("HS_KEY_REUSED");
+    return answer;
   }
 
   /** Returns `null` if the request may have written before, and nobody knows its answer. */
@@ -271,12 +287,14 @@ class ProgramAnswers {
     // Of an answer to this host nobody reads more.
     const body = request.own === undefined ? whole : whole.subarray(0, OWN_BYTES);
     const isStored = body.length <= MAX_STORED_BYTES;
+    const hash = this.#hashes.get(request.raw);
     return {
       status: response.statusCode ?? 502,
       headers: answerHeaders(response.headers, port),
       body,
       keepMs,
       isStored,
+      ...(hash?.rest === null && { requestHash: hash.digest() }),
     };
   }
 }
@@ -297,7 +315,7 @@ export interface OwnRequest {
   readonly headers: OutgoingHttpHeaders;
 }
 
-export type WholeAnswer = Pick<StoredAnswer, "status" | "headers" | "body">;
+export type WholeAnswer = Pick<StoredAnswer, "status" | "headers" | "body" | "requestHash">;
 
 /** The program, or this host, cannot answer the request any more. */
 class Unanswered extends Error {

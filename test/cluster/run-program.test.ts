@@ -132,6 +132,21 @@ test("a client that breaks off while the server starts, and sends the request ag
   expect(await notes()).toEqual(["only once"]);
 });
 
+test.each([10, 500_000])(
+  "a used key with another body of %i bytes is refused, also by the next host",
+  async (bytes) => {
+    const headers = { "idempotency-key": "used" };
+    const text = "a".repeat(bytes);
+    const send = async (body: string, query = ""): Promise<number> =>
+      (await fetch(`${nodes.url()}/notes${query}`, { method: "POST", headers, body })).status;
+    expect([await send(`${text}1`), await send(`${text}2`), await send(`${text}1`, "?b")]).toEqual([201, 422, 422]);
+    await until(async () => ((await nodes.status()).pools[0]?.standbys.length ?? 0) > 0);
+    await nodes.command("switchover");
+    expect([await send(`${text}2`), await send(`${text}1`)]).toEqual([422, 201]);
+    expect(await notes()).toHaveLength(1);
+  },
+);
+
 test("files beside the database are there before, and after a failover", async () => {
   const get = async (name: string): Promise<string> => await (await fetch(`${nodes.url()}/files/${name}`)).text();
   expect(await get("greeting.txt")).toBe("written before Hotspare came");

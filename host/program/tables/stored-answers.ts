@@ -11,17 +11,22 @@ export interface StoredAnswer {
   readonly keepMs: number;
   /** Whether it is small enough. Otherwise the pool only knows that the request was answered. */
   readonly isStored: boolean;
+  /** Absent: the request had no key of a client, or the program answered before the end of its body. */
+  readonly requestHash?: string;
   /** For people: method and path. Not stored. */
   readonly request?: string;
 }
 
 /** For an answer that was not there when the changes of its request were published. */
 const UNANSWERED_MS = 24 * 60 * 60_000;
+/** Among the headers. No answer of a program has one with that prefix. */
+const REQUEST_HASH = "hotspare-request-hash";
 const PURGED_AT_ONCE = 100;
 const KEEP = "insert or replace into program_answers (key, expires_ms, status, headers, body) values (?, ?, ?, ?, ?)";
 
 export function storeAnswer(db: Db, commit: Commit, key: string, answer: StoredAnswer): void {
-  const { status, headers, body, keepMs, isStored } = answer;
+  const { status, body, keepMs, isStored } = answer;
+  const headers = { ...answer.headers, [REQUEST_HASH]: answer.requestHash };
   const { logTimeMs } = commit;
   if (!isStored) return storeUnanswered(db, commit, key);
   db.prepare(KEEP).run(key, Math.floor(logTimeMs + keepMs), status, JSON.stringify(headers), body);
@@ -38,8 +43,9 @@ export function findAnswer(db: Db, key: string): Omit<StoredAnswer, "keepMs" | "
   const row = db.prepare("select status, headers, body from program_answers where key = ?").get(key);
   if (row === undefined) return null;
   if (row["status"] === null) return "unanswered";
-  const headers = JSON.parse(String(row["headers"])) as OutgoingHttpHeaders;
-  return { status: Number(row["status"]), headers, body: Buffer.from(row["body"] as Uint8Array) };
+  const { [REQUEST_HASH]: requestHash, ...headers } = JSON.parse(String(row["headers"])) as OutgoingHttpHeaders;
+  const body = Buffer.from(row["body"] as Uint8Array);
+  return { status: Number(row["status"]), headers, body, ...(typeof requestHash === "string" && { requestHash }) };
 }
 
 /** A notice for people. It lies among the answers, because a host of an older version could not serve a pool with another table. */
