@@ -50,6 +50,7 @@ import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
+import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
 import { RequestScope, SAFE_METHODS } from "./request-scope.ts";
 import { decodeBody } from "./body/decode-body.ts";
@@ -101,7 +102,10 @@ export class AppServer {
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
     if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
-    if (!OWN_APPS.has(options.app.name)) countFailedWrites(server, options.access);
+    const writerOf = (request: FastifyRequest): RequestScope | null =>
+      SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
+    if (!OWN_APPS.has(options.app.name))
+      watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
     let isLoading = true;
@@ -151,17 +155,6 @@ export class AppServer {
   async close(): Promise<void> {
     await this.fastify.close();
   }
-}
-
-function countFailedWrites({ fastify, failedWrites }: AppServer, access: PoolAccess): void {
-  access.on("standby", () => failedWrites.forget());
-  fastify.addHook("onSend", ({ method }, { statusCode }, payload, done) => {
-    // The host itself answers 503 and 507, when it is overloaded or the vault refuses.
-    const isOfHost = statusCode === 503 || statusCode === 507 || !access.serving;
-    const isDropped = statusCode === 502 && typeof payload === "string" && payload.includes("HS_OUTCOME_UNKNOWN");
-    if (!isOfHost && !isDropped && !SAFE_METHODS.has(method)) failedWrites.heard(statusCode);
-    done(null, payload);
-  });
 }
 
 /** Unless the application does. Fastify allows one such handler, and has no way to ask for it. */

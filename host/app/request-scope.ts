@@ -14,6 +14,7 @@ import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
 import { sendRawError } from "./app-error.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
+import type { WritingRequest } from "./calls/watch-writes.ts";
 import type { Consistency } from "../commit/pool-access.ts";
 import type { IdempotencyKey } from "../store/store.ts";
 import { RequestHash } from "./body/request-hash.ts";
@@ -33,6 +34,7 @@ export class RequestScope {
   hasSlipped = false;
   /** Whether the handler has begun, after all hooks. */
   isHandled = false;
+  setback: WritingRequest["setback"] = null;
   readonly #request: FastifyRequest;
   readonly #reply: FastifyReply;
   readonly #force: (reply: FastifyReply, failure: HotspareError) => void;
@@ -160,6 +162,7 @@ export class RequestScope {
 
   /** Records that a claimed write has failed. It had no effect, unless `error` says that the outcome is unknown. */
   writeFailed(error: unknown): void {
+    this.setback = isHotspareError(error) && error.status > 500 ? "refused" : "failed";
     if (!isHotspareError(error) || !DOUBTFUL_CODES.has(error.code)) this.#effects -= 1;
     this.recordError(error);
   }

@@ -13,6 +13,7 @@ import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { PROBLEM_TYPE, problemOf } from "../../shared/wire/problem.ts";
 import type { LoadedApp } from "../app/app.ts";
 import { RequestHash } from "../app/body/request-hash.ts";
+import type { WatchedWrite } from "../app/calls/failed-writes.ts";
 import { fileTables } from "../app/files/file-tables.ts";
 import { jobTables } from "../app/jobs/tables/job-tables.ts";
 import type { Pool } from "../app/pool.ts";
@@ -167,7 +168,7 @@ class ProgramAnswers {
     const { response } = begun;
     let { body } = begun;
     const status = response.statusCode ?? 502;
-    if (await ends({ status, mayWrite: false })) throw new Unanswered();
+    if (await ends({ status })) throw new Unanswered();
     const headers = answerHeaders(response.headers, port);
     for (;;) {
       // Otherwise it may have read a mixture of two databases, or written to a file of which no mark knows.
@@ -240,7 +241,7 @@ class ProgramAnswers {
   }
 
   async #write(
-    { port, gate, ready, scan, ends, noted, misplaced }: RunningProgram,
+    { port, gate, ready, scan, ends, health, misplaced }: RunningProgram,
     request: ProgramRequest,
     { key, keepMs }: { readonly key: string; readonly keepMs: number },
   ): Promise<StoredAnswer> {
@@ -248,9 +249,16 @@ class ProgramAnswers {
     if (refusal !== null) throw refusal;
     const writer = await gate.admit(key);
     let problem: string | null = null;
+    let awaited: ReturnType<WatchedWrite["awaits"]> = "program";
+    const isUpload = (): boolean => request.body instanceof IncomingMessage && !request.body.complete;
+    const watched: WatchedWrite = {
+      line: lineOf(request.raw),
+      awaits: () => (awaited === "program" && isUpload() ? "other" : awaited),
+    };
     try {
       await ready().catch(notReceived);
       const beganMs = misplaced.begins(request.raw.headers["content-type"]);
+      if (request.own === undefined) health.failedWrites.began(watched);
       const answer = await this.#ask(request, port, keepMs).catch(async (error: unknown): Promise<StoredAnswer> => {
         // What it has written is gone together with the program.
         if (await ends()) throw isRefused(error) ? notApplied() : new Unanswered();
@@ -258,16 +266,20 @@ class ProgramAnswers {
         const isPart = request.body instanceof IncomingMessage && !request.body.readableEnded;
         return { ...brokenOff(keepMs), isStored: !isPart };
       });
-      if (await ends({ status: answer.status, mayWrite: true })) throw new Unanswered();
+      awaited = "other";
+      if (await ends(answer)) throw new Unanswered();
       await scan();
-      const hasWritten = await gate.answer(writer, { ...answer, request: lineOf(request.raw) });
-      if (answer.status < 400) noted(hasWritten);
+      const hasWritten = await gate.answer(writer, { ...answer, request: watched.line });
+      if (answer.status < 400) health.noted(hasWritten);
+      health.failedWrites.heard(watched, { status: answer.status, write: hasWritten ? "done" : "none" });
       if (answer.status < 400 && beganMs !== null) problem = misplaced.find(beganMs, hasWritten);
       if (problem === null) return answer;
     } catch (error) {
       // A record may have its changes, or even its answer.
       const isGone = isHotspareError(error) && (error.code === "HS_NOT_PRIMARY" || error.code === "HS_NOT_APPLIED");
       throw isGone && !writer.isNamed ? error : new Unanswered();
+    } finally {
+      awaited = "nobody";
     }
     throw new HotspareError(
       "HS_APP_INVALID",

@@ -343,7 +343,7 @@ export class ProgramRunner implements PrimaryTask {
       signal.throwIfAborted();
       void this.#starts.remember(startMs ?? this.#health.answered(), health, program);
       const misplaced = new MisplacedData({ program, folder, health, ownFolder: this.#options.folder });
-      this.#program = { ...scanner, port: program.port, gate, ends, noted: health.noted, misplaced, requests };
+      this.#program = { ...scanner, port: program.port, gate, ends, health, misplaced, requests };
       this.#awaited?.resolve(this.#program);
       return await Promise.race([
         program.ended,

@@ -12,9 +12,8 @@ export interface RunningProgram extends FolderScanner {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
   /** Whether the program ends. A broken connection may be the first sign of that, or the `answer` of a web server in front, so pass each one. */
-  readonly ends: (answer?: { readonly status: number; readonly mayWrite: boolean }) => Promise<boolean>;
-  /** Notes the answer to a request that may write: whether the data of the program has changed meanwhile. */
-  readonly noted: (hasWritten: boolean) => void;
+  readonly ends: (answer?: { readonly status: number }) => Promise<boolean>;
+  readonly health: Pick<ProgramHealth, "noted" | "failedWrites">;
   readonly misplaced: Pick<MisplacedData, "begins" | "find">;
   /** Requests that are under way. */
   readonly requests: Set<Promise<unknown>>;
@@ -51,7 +50,7 @@ export function endsOf(
   };
   return async (answer) => {
     if (answer !== undefined) {
-      health.heard(answer.status, answer.mayWrite);
+      health.heard();
       return await endsFor(backends.judge(answer.status, health));
     }
     if (await Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)])) return true;

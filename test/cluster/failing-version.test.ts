@@ -104,3 +104,22 @@ test("a switchover fails if the new version listens and answers nobody, and its 
   });
   expect(await readNotes(`${nodes.url()}/notes`)).toEqual(written);
 });
+
+test("a pool whose server answers reads and no write is failing, until another version answers them", async () => {
+  const mute = "http.createServer((q, a) => /POST/.test(q.method) || a.end()).listen(process.env.PORT)";
+  const run = `test $MACHINE = host-a && exec node ${SERVER}; exec node -e '${mute}'`;
+  const placement = { ...ON_LOOPBACK, environment: (id: string) => ({ MACHINE: id }) };
+  nodes = await Nodes.make({ hosts: 2, extra: `pools: [{ id: main, run: "${run}", data: ./notes }]`, placement });
+  mkdirSync(join(nodes.folder, "notes"));
+  nodes.startAll();
+  expect(await nodes.served()).toBe("host-a");
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  await nodes.command("switchover");
+  const posts = ["a", "b", "c", "d", "e"].map(
+    async (body) => (await fetch(`${nodes.url()}/notes`, { method: "POST", body })).ok,
+  );
+  await until(async () => (await nodes.status()).pools[0]?.state === "failing", { everyMs: 200 });
+  await expect(nodes.command("status")).rejects.toThrow("such as POST /notes");
+  await nodes.command("switchover");
+  expect(await Promise.all(posts)).not.toContain(false);
+});

@@ -52,6 +52,8 @@ const storage = new AsyncLocalStorage<PoolCalls>();
 export class PoolCalls {
   /** Called when a call has failed, nobody handles that at present, and somebody still waits for the calls. */
   onUnhandled: () => void = () => undefined;
+  /** Whether a write has succeeded. */
+  hasWritten = false;
   readonly #options: PoolCallsOptions;
   readonly #running = new Set<Running>();
   /** Traced calls whose results nobody has used. */
@@ -161,7 +163,9 @@ export class PoolCalls {
   async #run<Value>(running: Running, run: () => Promise<Value>, promise: () => Promise<Value>): Promise<Value> {
     this.#running.add(running);
     try {
-      return await run();
+      const value = await run();
+      this.hasWritten ||= running.call === "pool.write";
+      return value;
     } catch (error) {
       noteCaller(error, running.trace);
       noteFailure(promise(), error, this.#ownerOf(running, promise()));

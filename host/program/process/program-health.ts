@@ -65,7 +65,7 @@ export class ProgramHealth {
   #idleWrites: number | null = 0;
   /** How many requests of clients it has answered. */
   answers = 0;
-  readonly #failedWrites: FailedWrites;
+  readonly failedWrites: FailedWrites;
   /** The requests under way at a program whose own code has answered nobody yet; `null`: it has. */
   #unanswered: ReadonlySet<unknown> | null = null;
   #stored: ProgramReport["stored"];
@@ -77,7 +77,7 @@ export class ProgramHealth {
   constructor(options: ProgramHealthOptions) {
     this.#options = options;
     this.#startedMs = options.clock.monotonicMs();
-    this.#failedWrites = new FailedWrites(options.clock);
+    this.failedWrites = new FailedWrites(options.clock);
     this.#backoff = new RestartBackoff(options.clock, WORKER_BACKOFF);
   }
 
@@ -97,7 +97,7 @@ export class ProgramHealth {
   }
 
   get problem(): string | null {
-    const failing = this.#state === "answers" ? this.#failedWrites.problem : null;
+    const failing = this.#state === "answers" ? this.failedWrites.problem : null;
     const cause = this.#cause;
     return failing === null || cause === null ? (failing ?? cause) : `${failing}; ${cause}`.slice(0, MAX_LETTERS);
   }
@@ -168,7 +168,7 @@ export class ProgramHealth {
     [this.#outputMs, this.#errorMs] = [null, null];
     this.#stored = undefined;
     this.#idleWrites = 0;
-    this.#failedWrites.forget();
+    this.failedWrites.forget();
   }
 
   /** Returns how long its start took. */
@@ -231,13 +231,13 @@ export class ProgramHealth {
     this.#unanswered = requests;
   }
 
-  /** Call it with the status of each answer to a client. */
-  heard(status: number, mayWrite: boolean): void {
+  /** Call it for each answer to a client. */
+  heard(): void {
     this.answers += 1;
     this.#unanswered = null;
-    if (mayWrite) this.#failedWrites.heard(status);
   }
 
+  /** Notes a good answer to a request that may write: whether the data of the program has changed meanwhile. */
   readonly noted = (hasWritten: boolean): void => {
     if (this.#idleWrites === null) return;
     this.#idleWrites = hasWritten ? null : this.#idleWrites + 1;

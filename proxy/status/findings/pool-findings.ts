@@ -87,12 +87,12 @@ export function failing({ pools }: JudgedView): readonly Finding[] {
 
 function failingWrites(id: string, primary: string | null, why: string): Finding {
   const move = `hotspare switchover --pool ${id}`;
-  const first = `the log of ${primary} names the error`;
+  const first = `look for the cause in the log of ${primary}, and at what the program depends on`;
   const then = "If another host still has a version that works, move the pool there";
   const otherwise = "Otherwise correct it, and restart the hosts one by one";
   const advice = `${first}. ${then}: ${move} --to <host>. ${otherwise}`;
   const line = lastingError(SUBJECT, `pool ${id} accepts no writes: ${why}`, advice, { states: [trouble.program(id)] });
-  const correct = step(`Read the error in the log of ${primary}.`, `${then}. ${otherwise}.`, move);
+  const correct = step(`Look for the cause in the log of ${primary}.`, `${then}. ${otherwise}.`, move);
   return { ...bad(`The program of ${id} fails its writes.`, why, correct), lines: [line] };
 }
 

@@ -2,6 +2,7 @@ import { METHODS } from "node:http";
 import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { fastify } from "fastify";
 import { expect, test } from "vitest";
+import { FailedWrites } from "../../../host/app/calls/failed-writes.ts";
 import { programApp } from "../../../host/program/program-app.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import { systemClock as clock } from "../../../shared/system-clock.ts";
@@ -79,6 +80,7 @@ test.each([
     scanTouched: async () => undefined,
     ends: async (answer?: object) => answer === undefined,
     misplaced: { begins: () => null },
+    health: { failedWrites: new FailedWrites(clock) },
     requests: new Set(),
   };
   const app = fastify();

@@ -221,15 +221,16 @@ test.each([
 });
 
 test("a program that fails each write has a problem, also if it answers reads, until a write succeeds", () => {
+  const request = { line: "POST /", awaits: () => "nobody" as const };
   health.answered();
   for (let count = 0; count < 20; count += 1) {
     expect(health.problem).toBeNull();
-    health.heard(500, true);
-    health.heard(200, false);
-    health.heard(401, true);
+    health.failedWrites.heard(request, { status: 500, write: "none" });
+    health.heard();
+    health.failedWrites.heard(request, { status: 401, write: "none" });
   }
   health.found("the database is locked", 1000);
   expect(health.problem).toMatch(/^the program fails its writes: 20 writing requests.*the database is locked$/);
-  health.heard(201, true);
+  health.failedWrites.heard(request, { status: 201, write: "done" });
   expect(health.problem).toBe("the database is locked");
 });
