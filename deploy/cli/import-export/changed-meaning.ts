@@ -5,6 +5,8 @@ import type { Definition } from "./source-file.ts";
 export interface ChangedTables {
   /** They get a column for their key. */
   readonly widened: readonly string[];
+  /** Their rowid is no column, so rows get other ones. */
+  readonly renumbered: readonly string[];
   /** The columns of their key lose a collation. */
   readonly uncollated: readonly { readonly table: string; readonly key: readonly string[] }[];
 }
@@ -12,13 +14,20 @@ export interface ChangedTables {
 export const MAY_DIFFER = "it may give other results, because";
 
 const ALL_COLUMNS = /(?:\bSELECT|\bDISTINCT|\bALL|[,.]) ?\*|\bNATURAL\b/;
+const ROWID = /\b(?:ROWID|_ROWID_|OID)\b/;
 
 /** Returns why; `null`: none of these changes concerns it. */
-export function changedMeaning({ type, sql }: Definition, { widened, uncollated }: ChangedTables): string | null {
+export function changedMeaning(
+  { type, sql }: Definition,
+  { widened, uncollated, renumbered }: ChangedTables,
+): string | null {
   if (type !== "view" && type !== "trigger") return null;
   const wider = ALL_COLUMNS.test(bareSql(sql)) ? widened.filter((table) => mentions(sql, table)) : [];
   if (wider.length > 0)
     return `${MAY_DIFFER} * and NATURAL include the new key of ${wider.join(", ")}; name the columns instead`;
+  const shuffled = ROWID.test(bareSql(sql)) ? renumbered.filter((table) => mentions(sql, table)) : [];
+  if (shuffled.length > 0)
+    return `${MAY_DIFFER} the rows of ${shuffled.join(", ")} get other rowids; make the key UNIQUE, and add an INTEGER PRIMARY KEY, which the import fills with the present ones`;
   const compared = uncollated.find(({ table, key }) => mentions(sql, table) && key.some((name) => mentions(sql, name)));
   return compared === undefined
     ? null

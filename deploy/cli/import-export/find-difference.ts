@@ -31,13 +31,16 @@ export function nullKeyAdvice(
 ): string {
   const column = key.find((one) => row[columns.indexOf(one)] === null);
   if (column === undefined) return "";
+  // NULL may mean "none" there, and a number would name another row.
+  if (key.length > 1)
+    return `. No part of a key may be NULL in a pool. In the schema of the application write UNIQUE (${key.join(", ")}) in place of the key, allow NULL in ${column}, and add a column \`row_id integer primary key\`, which the import fills`;
   const [table, id] = [name, column].map(quoteName);
   return `. Give each row a key first, as with \`update ${table} set ${id} = rowid where ${id} is null\` in a copy of the file, or leave the table out with --without`;
 }
 
 function tellDifference(table: MatchedTable, row: Row, other: Row, at: number): string {
   const name = `table ${table.name}, row ${rowName(table, row)}, column ${table.columns[at]}`;
-  return `${name}: ${typeName(row[at])} ${shown(row[at])} would become ${typeName(other[at])} ${shown(other[at])}${nullKeyAdvice(table, row)}`;
+  return `${name}: ${typeName(row[at])} ${shown(row[at])} would become ${typeName(other[at])} ${shown(other[at])}`;
 }
 
 function isSame(one: SQLOutputValue | undefined, other: SQLOutputValue | undefined): boolean {

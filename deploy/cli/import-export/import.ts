@@ -1,5 +1,5 @@
 /** `hotspare import`: imports an existing SQLite file as the state of a new pool. */
-import { mkdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
 import type { Config, HostConfig, PoolConfig } from "../../../shared/config/settings/config.ts";
@@ -35,6 +35,7 @@ import { leftOutTables } from "./match-tables.ts";
 import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
 import { SourceFile } from "./source-file.ts";
+import { isAppPath } from "../init/chosen-app.ts";
 import { MAY_DIFFER } from "./changed-meaning.ts";
 import { findProblems, suggestSchema, type SchemaProblem, type SuggestedEntry } from "./suggest-schema.ts";
 import { voidEntries } from "./void-entries.ts";
@@ -195,7 +196,8 @@ async function firstSchema(place: Place, { clock }: CommandContext): Promise<rea
   return entriesFor(app.schema, format);
 }
 
-const appName = (app: string): string => (/^\.{0,2}\//.test(app) ? resolve(app) : app);
+const appName = (app: string): string =>
+  /^\.{0,2}\//.test(app) || (isAppPath(app) && existsSync(app)) ? resolve(app) : app;
 
 // --- Output
 

@@ -53,7 +53,10 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
   const tables: MatchedTable[] = [];
   for (const name of wanted) {
     const table = own.find((other) => same(other, name));
-    if (table === undefined) problems.push(`the application has no table ${name}. Leave it out with --without ${name}`);
+    if (table === undefined)
+      problems.push(
+        `the application has no table ${name}. Leave it out with --without ${name}, or add what --schema prints`,
+      );
     else {
       const hasRowid = hasHiddenRowid(source, name);
       tables.push(matchColumns(table, columnsOf(state, table), source.columns(name), { problems, hasRowid }));
@@ -64,7 +67,7 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
 }
 
 /** Whether the table numbers its rows beside its own columns. */
-function hasHiddenRowid({ database }: SourceFile, table: string): boolean {
+export function hasHiddenRowid({ database }: SourceFile, table: string): boolean {
   const { wr = 1 } = database.prepare("select wr from pragma_table_list(?) where schema = 'main'").get(table) ?? {};
   const keyIndex = database.prepare("select 1 from pragma_index_list(?) where origin = 'pk'").get(table);
   return Number(wr) === 0 && (keyIndex !== undefined || columnsOf(database, table).every(({ pk }) => pk === 0));

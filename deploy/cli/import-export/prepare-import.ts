@@ -162,6 +162,9 @@ class Rehearsal {
 
   #insert(table: MatchedTable, insert: string, row: Row): void {
     const { source } = this.#options;
+    // SQLite would give it a number, and then refuse the row that has that one.
+    const advice = row.includes(null) ? nullKeyAdvice(table, row) : "";
+    if (advice !== "") throw this.#refuse(table, row, `its key is NULL${advice}`);
     const bytes = ROW_BYTES + row.reduce<number>((sum, value) => sum + bytesOf(value), 0);
     if (bytes > MAX_RECORD_BYTES - MIB)
       throw this.#refuse(table, row, `it has ${bytes} bytes, more than fits into a record`);
@@ -171,10 +174,7 @@ class Rehearsal {
     try {
       this.#state.prepareInternal(insert).run(...row);
     } catch (error) {
-      throw source.refusal(
-        `table ${table.name}, row ${rowName(table, row)}: ${reasonOf(error)}${nullKeyAdvice(table, row)}`,
-        error,
-      );
+      throw source.refusal(`table ${table.name}, row ${rowName(table, row)}: ${reasonOf(error)}`, error);
     }
   }
 

@@ -2,7 +2,7 @@
  * The SQLite file to import, open for reading only. Rejects a file that another program is changing, because unfinished
  * changes are in the log beside it.
  */
-import { closeSync, openSync, readSync, statSync } from "node:fs";
+import { closeSync, openSync, lstatSync, readSync, realpathSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -129,13 +129,15 @@ export class SourceFile {
   }
 
   #requireFinished(): void {
+    // SQLite keeps its log beside the target of a link.
+    const file = lstatSync(this.file).isSymbolicLink() ? realpathSync(this.file) : this.file;
     for (const ending of ["-wal", "-journal"]) {
-      if ((statSync(`${this.file}${ending}`, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
+      if ((statSync(`${file}${ending}`, { throwIfNoEntry: false })?.size ?? 0) === 0) continue;
       const copy = `sqlite3 ${basename(this.file)} ".backup copy.db"`;
       // The shell opens the file only for a statement.
       const finish = commandLine("sqlite3", this.file, "pragma quick_check");
       const heal = `stop the program that uses it. If there is none, delete nothing, and run ${finish}. To try it while the program runs, use a copy: ${copy}`;
-      throw this.refusal(`${this.file}${ending} contains changes that are not in the file yet: ${heal}`);
+      throw this.refusal(`${file}${ending} contains changes that are not in the file yet: ${heal}`);
     }
   }
 

@@ -8,6 +8,7 @@ import { SqliteConnection } from "../../../host/store/sqlite/connection.ts";
 import { findViolations } from "../../../host/store/schema/schema-rules.ts";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
+import { hasHiddenRowid } from "./match-tables.ts";
 import { mendTriggers } from "./mend-triggers.ts";
 import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
 
@@ -57,6 +58,7 @@ function tablesWith(
   const kept = definitions.filter(({ type, name }) => (type === "table" || type === "view") && !refused.has(name));
   return {
     widened: [...changed.keys()].filter((name) => getsNumber(source, name)),
+    renumbered: source.tables("table").filter((name) => hasHiddenRowid(source, name) && !getsNumber(source, name)),
     uncollated: [...changed.keys()]
       .filter((table) => !getsNumber(source, table) && collatedKey(source, table) !== null)
       .map((table) => ({ table, key: keyOf(source, table) })),

@@ -1,5 +1,6 @@
 /** What `hotspare import` tells people beside its result. */
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
 import { gzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { nextStep } from "../../../deploy/cli/import-export/import.ts";
@@ -115,4 +116,28 @@ it("import says that the pool runs spaces, when it refuses and when it takes the
   expect([refused.code, refused.err]).toEqual([65, expect.stringContaining("Pool main runs spaces")]);
   const { out } = await importFile("source.db", "--without", "f");
   expect(out).toContain(`First: add the line \`pools: [{ id: main, app: ${pool.path("app.mjs")} }]\` to`);
+});
+
+it("import finds the log of a file behind a symbolic link", async () => {
+  using running = new DatabaseSync(pool.path("source.db"));
+  running.exec("pragma journal_mode = wal; insert into log values ('newest')");
+  symlinkSync("source.db", pool.path("link.db"));
+  expect((await importFile("link.db", "--without", "f")).err).toContain("source.db-wal contains changes");
+});
+
+it("the advice for NULL in a key of two columns keeps the rows and their rowids", async () => {
+  makeFile(
+    pool.path("s.db"),
+    "create table s (a int, b int, primary key (a, b)); insert into s values (2, null), (1, 1)",
+  );
+  makeApp(pool.path("app.mjs"), [
+    { id: "s", sql: "create table s (a int not null, b int not null, primary key (a, b))" },
+  ]);
+  expect((await importFile("s.db")).err).toMatch(/UNIQUE \(a, b\).*allow NULL in b.*row_id integer primary key/);
+  const sql = "create table s (row_id integer primary key, a int not null, b int, unique (a, b))";
+  makeApp(pool.path("advised.mjs"), [{ id: "s", sql }]);
+  await pool.run("import", pool.path("s.db"), "--app", pool.path("advised.mjs"));
+  await pool.run("restore", "--to", pool.path("restored.db"));
+  using restored = new DatabaseSync(pool.path("restored.db"));
+  expect(restored.prepare("select * from s where row_id = 1").get()).toEqual({ row_id: 1, a: 2, b: null });
 });

@@ -63,6 +63,7 @@ test.each([
 test.each([
   "create table a (x); create table b (x); create view v as select * from a except select * from b",
   "create table a (x); create table b (x); create view v as select x from a natural join b",
+  "create table a (x text not null primary key); create view v as select x from a order by rowid desc limit 1",
   `${NAMES} create view v as select count(*) as n from users where name = 'ANN'`,
 ])("the import warns that the view may differ in: %s", async (sql) => {
   const err: unknown = expect.stringContaining("view v: it may give other results");
