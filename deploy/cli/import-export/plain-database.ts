@@ -6,7 +6,7 @@ import { renameSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { FORGET_START } from "../../../host/app/jobs/tables/commit-values.ts";
+import { CARRY_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 import { syncFile } from "./sync-file.ts";
@@ -27,8 +27,9 @@ export function writePlainDatabase(pool: PoolId, store: string, file: string): P
     // What is left of Hotspare's tables must not stay in free pages.
     db.exec("pragma foreign_keys = off; pragma secure_delete = on; pragma journal_mode = delete");
     const names = tableNames(db);
+    const carriedMs = carriedTimeMs(db);
+    if (carriedMs !== null) db.prepare(CARRY_TIME).run(carriedMs);
     for (const name of names.filter(isSystemName)) db.exec(`drop table ${quoteName(name)}`);
-    if (names.includes("job_schedules")) db.exec(FORGET_START);
     const count = (what: string): number => Number(Object.values(db.prepare(`pragma ${what}`).get() ?? {})[0]);
     if (count("freelist_count") <= FEW_FREE * count("page_count")) return true;
     db.prepare("vacuum into ?").run(file);
@@ -47,6 +48,13 @@ export function writePlainDatabase(pool: PoolId, store: string, file: string): P
       foreignKeyViolations: countViolations(db, pool),
     };
   });
+}
+
+/** Returns the log time of a state with jobs; `null`: it is an ordinary database, or has no jobs. */
+export function carriedTimeMs(db: DatabaseSync): bigint | null {
+  const names = tableNames(db);
+  if (!names.includes("hs_meta") || !names.includes("job_schedules")) return null;
+  return BigInt(Math.floor(Number(db.prepare("select log_time_ms from hs_meta").get()?.["log_time_ms"] ?? 0)));
 }
 
 function countViolations(db: DatabaseSync, pool: PoolId): number {

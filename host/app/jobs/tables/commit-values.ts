@@ -17,12 +17,12 @@ export const JOB_TIME = `/* job time */ ${WALL_TIME}`;
 export const COMMIT_LSN = "/* lsn */ 0";
 
 /**
- * The schedule without a name, which no application can have, keeps by how much job time is ahead of log time. Log time
- * begins anew when a file is imported, so exported files lack this row.
+ * The schedule without a name, which no application can have, keeps by how much job time is ahead of log time.
  */
 const START = "select last_ms as ms from job_schedules where name = ''";
 const BEGIN = `insert into job_schedules (name, job, last_ms) values ('', '', ${WALL_TIME} - ?) returning last_ms as ms`;
-export const FORGET_START = "delete from job_schedules where name = ''";
+/** Log time begins anew when a file is imported. With the last log time as its value, this lets job time go on. */
+export const CARRY_TIME = "update job_schedules set last_ms = last_ms + ? where name = ''";
 
 type Call = readonly [sql: string, ...parameters: readonly Parameter[]];
 
