@@ -109,10 +109,10 @@ async function openNewest(options: OpenFolderOptions): Promise<ProgramFolder> {
   }
   if (version > 0) beforeReplacing(data, options.log);
   requireOwn(options);
-  left.enter();
+  if (version === 0) left.enter();
   if (version > 0) {
     const isForeign = !published.isOwn(data) && !neighbours.haveServed;
-    const aside = published.moveTo(data, isOlder ? [...filesBelow(data, "")] : changed);
+    const aside = left.refill(() => published.moveTo(data, isOlder ? [...filesBelow(data, "")] : changed));
     if (aside !== null && isForeign) health.noticed(foreignData(data, aside));
     else if (aside !== null && isOlder) health.noticed(olderData(data, aside));
     else if (aside !== null && changed.length > 0) health.noticed(asideData({ data, aside, changed }, options.host));

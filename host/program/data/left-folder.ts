@@ -3,7 +3,16 @@
  * changed it meanwhile: put a backup there, or run the program by hand.
  */
 import { createHash } from "node:crypto";
-import { existsSync, lstatSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join, relative } from "node:path";
 import type { FastifyBaseLogger } from "fastify";
 import { rest, type Clock } from "../../../shared/clock.ts";
@@ -152,6 +161,25 @@ export class LeftFolder {
   /** From now on the program, or a copy of the pool, changes the data. */
   enter(): void {
     rmSync(this.#note, { force: true });
+  }
+
+  /**
+   * Like `enter`, while `fill` puts the data of the pool there. That may fail, and so may the start of the program. The note then
+   * still tells which files are of people, and has no state by which the pool would take the folder.
+   */
+  refill<Result>(fill: () => Result): Result {
+    const notedMs = statSync(this.#note, { throwIfNoEntry: false })?.mtimeMs;
+    const lateMs = this.#read()?.state === USED ? 0 : LATE_MS;
+    this.enter();
+    try {
+      const result = fill();
+      this.use(0);
+      return result;
+    } catch (error) {
+      this.use(0);
+      if (notedMs !== undefined) utimesSync(this.#note, new Date(notedMs - lateMs), new Date(notedMs - lateMs));
+      throw error;
+    }
   }
 
   /** The path, and what stays when somebody moves the whole project. */

@@ -355,3 +355,16 @@ test.each([2, 3])(
     expect(notices).toEqual([expect.stringMatching(/had other files .* give that a pool with another id$/)]);
   },
 );
+
+test("files of people are kept and named after the host could not fill the folder", async () => {
+  leave(1);
+  writeFileSync(inData("earlier.txt"), "mine");
+  // No folder can be made there, also by root.
+  symlinkSync("nowhere", join(root, "program", "before"));
+  await expect(serve(3)).rejects.toThrow("mkdir");
+  rmSync(join(root, "program", "before"));
+  writeFileSync(inData("later.txt"), "mine");
+  await serve(5);
+  const kept = ["earlier.txt", "later.txt"].map((name) => existsSync(join(root, "program", "before", name)));
+  expect([kept, notices]).toEqual([[true, true], [expect.stringContaining("The changed files are in")]]);
+});
