@@ -6,6 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
 import { assert } from "../../shared/errors.ts";
+import { MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { AddressCluster, HELPER, MACHINES } from "./addresses/address-cluster.ts";
 import { whyNoLan } from "./lan.ts";
@@ -307,3 +308,15 @@ const events = (machine: string, event: string): readonly { readonly pid: number
     .split("\n")
     .filter((line) => line.includes(`"event":"${event}"`))
     .map((line) => JSON.parse(line) as { readonly pid: number });
+
+it.skipIf(noLan !== null)("doctor on a machine without a link names its own network first", LONG, async () => {
+  cluster = new AddressCluster();
+  cluster.startAll();
+  await cluster.settled();
+  cluster.lan.unplug("2");
+  const doctor = [process.execPath, MAIN, "doctor", "--config", cluster.config];
+  await until(() => !cluster.isReady("2"), { everyMs: 100 });
+  const said = cluster.lan.run("2", "sh", "-c", '"$@" 2>&1; true', "sh", ...doctor);
+  expect(said).toContain("nothing outside this machine answers");
+  expect(said).not.toContain("start that machine");
+});

@@ -69,6 +69,11 @@ export class Lan {
     this.#ip(this.#switch, "link", "set", "dev", id, "nomaster");
   }
 
+  /** Unlike with `cut`, the machine notices that its link is gone. */
+  unplug(id: string): void {
+    this.#ip(this.#switch, "link", "set", "dev", id, "down");
+  }
+
   heal(id: string): void {
     this.#ip(this.#switch, "link", "set", "dev", id, "master", "bridge");
   }
