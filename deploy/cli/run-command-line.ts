@@ -21,6 +21,10 @@ export async function runCommandLine(
   try {
     const program = await assemble(args, commands, context);
     program.hook("preAction", (_, command) => requireValues(command, args));
+    program.hook("preAction", (_, command) => {
+      if (!wantsJson(args))
+        for (const name of repeatedOptions(command, args)) context.warn(`hotspare: only the last ${name} counts`);
+    });
     await program.parseAsync(withHome(args, context.env["HOME"]), { from: "user" });
     return 0;
   } catch (error) {
@@ -58,6 +62,17 @@ function requireValues(command: Command, args: readonly string[]): void {
     )
       throw new HotspareError("HS_USAGE", { reason: `the value of ${word} is missing before ${next}` });
   }
+}
+
+/** No error, because scripts may rely on it. The parser of an option that gathers its values takes the former ones, too. */
+function repeatedOptions({ options }: Command, args: readonly string[]): readonly string[] {
+  const valuesOf = (name: string): readonly unknown[] =>
+    args.flatMap((arg, at) =>
+      arg === name ? [args[at + 1]] : arg.startsWith(`${name}=`) ? [arg.slice(name.length + 1)] : [],
+    );
+  return options
+    .filter((option) => option.required && !option.variadic && (option.parseArg?.length ?? 0) < 2)
+    .flatMap(({ long }) => (long !== undefined && new Set(valuesOf(long)).size > 1 ? [long] : []));
 }
 
 /**

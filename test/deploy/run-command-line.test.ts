@@ -201,3 +201,8 @@ describe("config", () => {
     expect(err).toContain("alone");
   });
 });
+
+it("a command says that only the last value of a repeated option counts", async () => {
+  const { err } = await hotspare(["config", "check", "--config", "one.yaml", "--config=other.yaml"]);
+  expect(err).toContain("only the last --config counts");
+});

@@ -18,6 +18,7 @@ import { oldVaultText } from "../cluster/no-successor.ts";
 import { choosePool } from "../cluster/choose-pool.ts";
 import {
   configuredCommand,
+  more,
   withPool,
   type CommandContext,
   type CommandOptions,
@@ -42,7 +43,7 @@ export function simulateCommand(command: Command, context: CommandContext): void
     .description(
       "Predicts which host would take over each pool if these nodes died now, whether enough proxies would be left to agree, and how long writes would wait. Exit code 0 if every pool would be served, otherwise 69; also if too few members of the vault would be left without the machines.",
     )
-    .requiredOption("--kill <nodes>", "hosts and proxies that die together, such as host-a,proxy-1")
+    .requiredOption("--kill <nodes>", "hosts and proxies that die together, such as host-a,proxy-1", more)
     .option("--host <host>", "use this host's mount point of the vault");
   configuredCommand(withPool(command), context, run, "hotspare simulate --kill host-a,proxy-1");
 }

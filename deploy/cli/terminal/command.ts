@@ -150,3 +150,6 @@ export function configuredCommand<Options extends CommandOptions>(
     await run(loadConfig(options.config, context.env), options, context, command.args[0] ?? "");
   });
 }
+
+/** For an option with a list, which people also repeat. */
+export const more = (names: string, before?: string): string => (before === undefined ? names : `${before},${names}`);

@@ -80,6 +80,7 @@ test("the forecast names the host that then takes over, and events tell of it", 
     { pools: [{ primary: before, successor: after }], doubts: [] },
   ]);
   expect(await run(nodes.config, "simulate", "--kill", "host-a,host-b")).toMatchObject({ code: 69 });
+  expect(await run(nodes.config, "simulate", "--kill", before, "--kill", after)).toMatchObject({ code: 69 });
   for (const wrong of [["host-x"], [before, "--host", "host-x"]])
     expect(await run(nodes.config, "simulate", "--kill", ...wrong)).toMatchObject({ code: 64 });
   await nodes.signal(before, "SIGKILL");

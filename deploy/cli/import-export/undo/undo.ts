@@ -12,6 +12,7 @@ import { readNames } from "../../cluster/operation.ts";
 import { safeText } from "../../terminal/safe-text.ts";
 import {
   configuredCommand,
+  more,
   withPool,
   type CommandContext,
   type CommandOptions,
@@ -73,7 +74,6 @@ interface Compared {
 }
 
 /** People repeat an option as often as they use a comma. */
-const more = (names: string, before?: string): string => (before === undefined ? names : `${before},${names}`);
 
 export function undoCommand(command: Command, context: CommandContext): void {
   command
