@@ -75,3 +75,17 @@ export function addressForecastText({ ip, holder, next, isSure }: AddressForecas
       : `${next} would take it over about ${SILENT_MS} ms after ${holder}`;
   return `address ${ip}: ${takeover}${isSure ? "" : `, unless its machine cannot have it: ${next} has not said`}`;
 }
+
+/** A proxy that is left alone takes an address later. @param living the proxies that would be left, of `count` */
+export function loneProxyTexts(
+  addresses: readonly AddressForecast[],
+  living: readonly NodeId[],
+  count: number,
+): readonly string[] {
+  if (living.length !== 1 || count === 1 || addresses.every(({ holder, next }) => next === null || next === holder))
+    return [];
+  const later = count === 2 ? "up to 2 s later if the machine of the primary is gone" : "2 to 5 s later";
+  return [
+    `${living[0]} would be the last proxy, and first check that it is not cut off: it would have addresses ${later}`,
+  ];
+}

@@ -10,6 +10,7 @@ import { openCommandNetworks } from "../cluster/command-networks.ts";
 import {
   addressForecast,
   addressForecastText,
+  loneProxyTexts,
   shutOutProxies,
   withoutOffline,
   type AddressForecast,
@@ -60,6 +61,7 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
     members,
     doubts,
     obstacle,
+    loneTexts,
   } = await ask(config, { killed, host: options.host }, context).finally(() => spinner.end());
   const pools = all.filter(({ pool }) => only === null || pool === only);
   const entries = proxyAddressTexts(config, killed);
@@ -67,6 +69,7 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
     ...(members.text === null ? [] : [members.text]),
     ...entries,
     ...addresses.map(addressForecastText),
+    ...loneTexts,
     ...doubts.map(safeText),
   ];
   const answer = { killed: [...killed], pools, entries, addresses, members, doubts };
@@ -84,6 +87,7 @@ const unservedThen = (pool: string, reason: string): HotspareError =>
 
 interface Forecasts extends LossForecast {
   readonly addresses: readonly AddressForecast[];
+  readonly loneTexts: readonly string[];
   readonly doubts: readonly string[];
   /** Why proxies would order no host, however fit it is. */
   readonly obstacle: string | null;
@@ -104,9 +108,11 @@ async function ask(
     ]);
     const left = [...cluster.livingProxies].filter((id) => !killed.has(id));
     const kept = withoutOffline(left, cluster.snapshot.decisions);
+    const addresses = addressForecast(status.addresses, kept, shutOutProxies(status, config.tls));
     return {
       ...forecastLoss(cluster, killed),
-      addresses: addressForecast(status.addresses, kept, shutOutProxies(status, config.tls)),
+      addresses,
+      loneTexts: loneProxyTexts(addresses, left, config.proxies.length),
       doubts: forecastDoubts(status, killed),
       obstacle: status.pools.some(({ able }) => able?.length === 0) ? oldVaultText(status) : null,
     };

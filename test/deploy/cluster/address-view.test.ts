@@ -4,7 +4,12 @@ import { clusterAddresses } from "../../../proxy/status/address-view.ts";
 import type { AddressStatus, View } from "../../../proxy/status/status-view.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
-import { addressForecast, addressForecastText, withoutOffline } from "../../../deploy/cli/takeover/address-forecast.ts";
+import {
+  addressForecast,
+  addressForecastText,
+  loneProxyTexts,
+  withoutOffline,
+} from "../../../deploy/cli/takeover/address-forecast.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { facts } from "../diagnose/example-facts.ts";
 
@@ -156,4 +161,10 @@ describe("the forecast for a floating address", () => {
     expect(addressForecast(addresses, [ONE, TWO]).map(({ next }) => next)).toEqual(["proxy-1"]);
     expect(addressForecast(addresses, [TWO]).map(({ next }) => next)).toEqual([null]);
   });
+});
+
+it("the forecast says that the last proxy takes an address later", () => {
+  const found = addressForecast(joined(view("proxy-1"), view("proxy-2")), [TWO]);
+  expect(loneProxyTexts(found, [TWO], 3)).toEqual([expect.stringContaining("2 to 5 s later")]);
+  expect(loneProxyTexts(found, [TWO, parseNodeId("proxy-3")], 3)).toEqual([]);
 });
