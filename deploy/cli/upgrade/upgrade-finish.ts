@@ -53,13 +53,17 @@ async function run(client: ClusterClient, options: FinishOptions, { print }: Com
     if (!options.json) print(textOf(one));
   }
   if (options.json) print(JSON.stringify({ pools: finished }));
-  else for (const line of otherPrograms(await client.snapshot())) print(line);
+  const older = olderPrograms(await client.snapshot());
+  // Scripts take the exit code for the end of the upgrade.
+  if (older.length > 0 && finished.every(({ from, to }) => from === to))
+    throw new HotspareError("HS_UPGRADE_WAITS", { reason: older.join("; ") });
+  if (!options.json) for (const line of older) print(line);
 }
 
 /** Two releases may share a record version. Nothing then shuts the older one out, and nothing above names it. */
-const otherPrograms = ({ hosts }: ClusterSnapshot): readonly string[] =>
+const olderPrograms = ({ hosts }: ClusterSnapshot): readonly string[] =>
   hosts.flatMap(({ report }) =>
-    report === null || report.version === programVersion()
+    report === null || report.version.localeCompare(programVersion(), "en", { numeric: true }) >= 0
       ? []
       : [`${report.host} runs Hotspare ${releaseOf(report)}, not ${programVersion()}: see hotspare upgrade check`],
   );

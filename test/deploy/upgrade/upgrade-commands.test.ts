@@ -203,9 +203,9 @@ describe("upgrade finish", () => {
     finish = () => ({ from: 2, to: 2, raised: false, slot: 0 });
     expect((await run("finish")).out).not.toContain("upgrade check");
     report = { ...report, version: "0.1.0" };
-    const { code, out } = await run("finish");
-    expect(out).toContain(`${HOST} runs Hotspare 0.1.0 (second), not ${programVersion()}`);
-    expect(code).toBe(0);
+    const { code, err } = await run("finish");
+    expect(err).toContain(`${HOST} runs Hotspare 0.1.0 (second), not ${programVersion()}`);
+    expect(code).toBe(69);
   });
 
   test.each([[[]], [["--dry-run"]]])(
