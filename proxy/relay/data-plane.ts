@@ -346,7 +346,7 @@ export class DataPlane implements Traffic, Plane {
       onUse: () => this.#onUse(),
       onHostError,
       onInvalidResponse: atIntervals(clock, logInvalidResponse),
-      onPoison: atIntervals(clock, logPoison),
+      onPoison: atIntervals(clock, logPoison, ({ method, path }) => `${method} ${path}`),
       get lingerMs() {
         return settings().lingerMs;
       },
