@@ -42,6 +42,8 @@ function start(): AddressKeeper {
       someRouted: true,
       allRouted: true,
       doubts: false,
+      prospect: "none",
+      answeredMs: Number.POSITIVE_INFINITY,
       writer: writer(),
       epochs: 1,
     }),
