@@ -90,6 +90,7 @@ export class AppPool implements Pool {
       slips.keyless(placeOfCall(trace, null), PoolCalls.present.request);
     if (typeof from !== "string") return this.#track("pool.write", from, run, trace);
     const request = PoolCalls.present?.request ?? null;
+    if (PoolCalls.present?.mayRepeat === true) slips.keyed(from, () => placeOfCall(trace, null), request);
     const runWithKey = async (): Promise<WriteResult<T>> => {
       const written = await run();
       slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), { work: String(nameOrRun), request });

@@ -245,8 +245,9 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   fastify.addHook("onError", (request, _reply, error, done) => {
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
-    // A handler that uses a promise in place of its result usually throws a TypeError.
-    if (scope !== null && error instanceof TypeError) slips.unused(scope.calls.unawaited, request);
+    // A handler that uses a promise in place of its result throws a TypeError, or refuses the request.
+    if (scope !== null && (error instanceof TypeError || (error.statusCode ?? 500) < 500))
+      slips.unused(scope.calls.unawaited, request);
     done();
   });
   // Also records errors of files and of calls without a scope: a proxy must learn that it may send the request

@@ -8,6 +8,7 @@ import { eventText } from "../../../proxy/status/event-text.ts";
 import {
   FILE_UNNAMED,
   JOB_DROPPED,
+  JOB_KEYLESS,
   KEY_DOUBTFUL,
   LISTENER_FAILED,
   ROWID_STALE,
@@ -209,6 +210,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
+    [JOB_KEYLESS]: (fields) => mistake("each attempt of a job repeats the write", fields),
     [WRITE_KEYLESS]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover may repeat the write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
     [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),

@@ -79,10 +79,27 @@ function flawOf(key: string, request: string | null): string | null {
 
 /** Whether the file of the place has the text as a constant. */
 function isQuoted(text: string, place: string): boolean {
+  const source = sourceAt(place);
+  return ['"', "'", "`"].some((quote) => source.includes(`${quote}${text}${quote}`));
+}
+
+export const MAY_BE_RANDOM = /[\da-f]{12}/;
+const MAKES_NEW = /\b(?:randomUUID|randomBytes|Math\.random|Date\.now)\(/;
+
+/** Whether the write at the place takes a random value or the time as its key, also from a constant just above it. */
+export function isMadeAnew(place: string): boolean {
+  const line = Number(/:(\d+):\d+$/.exec(place)?.[1]);
+  const lines = sourceAt(place).split("\n");
+  const [, key = ""] = /\.write\(\s*([^,]*)/.exec(lines.slice(line - 1, line + 1).join(" ")) ?? [];
+  const above = lines.slice(Math.max(0, line - 10), line).join("\n");
+  const [, value = ""] = above.split(`const ${key} = `);
+  return MAKES_NEW.test(key) || MAKES_NEW.test(value.split(/[;\n]/, 1).join());
+}
+
+function sourceAt(place: string): string {
   try {
-    const source = readFileSync(place.replace(/(?::\d+)+$/, ""), "utf8");
-    return ['"', "'", "`"].some((quote) => source.includes(`${quote}${text}${quote}`));
+    return readFileSync(place.replace(/(?::\d+)+$/, ""), "utf8");
   } catch {
-    return false;
+    return "";
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Finds statements of `newJob` that an application drops, because it takes the function for `addJob`. Their jobs would never
  * exist. This is only a warning: a program may make a statement, and then decide against it. Also finds other
- * statements that a job returns in place of passing them to `complete`.
+ * statements that a job returns or writes in place of passing them to `complete`.
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 
@@ -11,6 +11,8 @@ export interface DroppedJob {
   readonly reason: string;
   /** The dropped statement adds no job, but changes rows. */
   readonly isChange?: true;
+  /** The statement has run, and would run again in the next attempt. */
+  readonly isRepeated?: true;
 }
 
 interface Watch {
@@ -84,4 +86,20 @@ export function findReturnedStatement(name: string, result: unknown): void {
   if (typeof sql !== "string" || !CHANGE.test(sql) || watch.places.has(name) || watch.places.size >= MAX_PLACES) return;
   watch.places.add(name);
   watch.tell({ place: null, reason: `job ${name} has returned it. Pass it to complete`, isChange: true });
+}
+
+/** Statements whose second run changes something again. */
+const ADDS = /^\s*insert\s+into\b(?![\s\S]*\b(?:on\s+conflict|not\s+exists)\b)|\b(\w+)\s*=\s*\1\s*(?:[+-]|\|\|)/i;
+
+/** Call it for a write without a key in a job. `callee`: the function that the job has called. */
+export function findRepeatedStatement(statements: readonly unknown[], callee: Maker["callee"]): void {
+  const watch = shared[KEY];
+  if (watch === undefined || watch.places.size >= MAX_PLACES) return;
+  const sql = statements
+    .map((one): unknown => (Array.isArray(one) ? one[0] : one))
+    .find((one) => typeof one === "string" && ADDS.test(one));
+  if (typeof sql !== "string" || watch.places.has(sql)) return;
+  watch.places.add(sql);
+  const reason = "pass the statement to complete, or give the write a key with the id of the job";
+  watch.tell({ place: placeOfCall(traceCall(callee), null), reason, isRepeated: true });
 }

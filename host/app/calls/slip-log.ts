@@ -3,7 +3,7 @@ import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
 import { nearestPlace, placeOfCall } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
-import { DoubtfulKeys } from "./doubtful-keys.ts";
+import { DoubtfulKeys, isMadeAnew, MAY_BE_RANDOM } from "./doubtful-keys.ts";
 import type { PoolCalls, Slip } from "./pool-calls.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
@@ -20,6 +20,7 @@ export const ROWID_STALE = "last_insert_rowid() was used before this function ha
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const WRITE_KEYLESS =
   "a write in a request has no key, and takes effect twice if a proxy sends the request again";
+export const JOB_KEYLESS = "a write in a job has no key, and takes effect in each attempt";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -32,6 +33,7 @@ export class SlipLog {
   readonly files = new UnnamedFiles();
   readonly #log: Pick<Log, "error" | "warn">;
   readonly #places = new Set<string>();
+  #lookups = 0;
 
   constructor(log: Pick<Log, "error" | "warn">) {
     this.#log = log;
@@ -75,6 +77,16 @@ export class SlipLog {
   keyless(place: string | null, request: string | null): void {
     const reason = "pass the request to pool.write in place of null";
     if (this.#isNew(place, WRITE_KEYLESS)) this.#log.warn({ place, request, reason }, WRITE_KEYLESS);
+  }
+
+  /** Only the source shows whether the handler has made a key, or its client. `findPlace` takes some time. */
+  keyed(key: string, findPlace: () => string | null, request: string | null): void {
+    if (this.#lookups >= MAX_PLACES || !MAY_BE_RANDOM.test(key)) return;
+    this.#lookups += 1;
+    const place = findPlace();
+    if (place === null || !this.#isNew(place, WRITE_KEYLESS) || !isMadeAnew(place)) return;
+    const reason = "its key is another one in each attempt. Pass the request to pool.write";
+    this.#log.warn({ place, request, reason }, WRITE_KEYLESS);
   }
 
   /** The request is about to be answered with success. */

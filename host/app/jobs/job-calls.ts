@@ -4,6 +4,7 @@
  */
 import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import type { WorkerPool } from "../app-worker.ts";
+import { findRepeatedStatement } from "../calls/dropped-jobs.ts";
 import { PoolCalls, type Slip } from "../calls/pool-calls.ts";
 
 export interface JobCallsOptions {
@@ -28,7 +29,10 @@ export class JobCalls {
     };
     this.#calls = new PoolCalls({ tell, isOver });
     const read: WorkerPool["read"] = (...call) => this.track("pool.read", read, () => pool.read(...call));
-    const write: WorkerPool["write"] = (...call) => this.track("pool.write", write, () => pool.write(...call));
+    const write: WorkerPool["write"] = (key, ...statements) => {
+      if (key === null) findRepeatedStatement(statements, write);
+      return this.track("pool.write", write, () => pool.write(key, ...statements));
+    };
     this.pool = { id: pool.id, read, write };
   }
 

@@ -109,7 +109,7 @@ export class WorkerClient implements WorkerPool {
       if (typeof query === "string") continue;
       if (typeof query === "function")
         throw misuse(
-          "workers and jobs pass statements, and no function: complete([sql, value, …]), or pool.write(null, [sql, value, …])",
+          "workers and jobs pass statements, and no function: complete([sql, value, …]), or pool.write(key, [sql, value, …])",
         );
       if (Array.isArray(query) && Array.isArray(query[0]))
         throw misuse(`statement ${at + 1} is a list of statements. Pass each as an argument: ...statements`);

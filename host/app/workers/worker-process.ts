@@ -172,6 +172,7 @@ const NOTICE = new MessageSchema(
       type: Type.Literal("dropped"),
       place: textOrNull,
       reason: Type.String(),
+      isRepeated: Type.Optional(Type.Literal(true)),
       isChange: Type.Optional(Type.Literal(true)),
     }),
   ]),

@@ -8,7 +8,7 @@ import type { Log } from "../../../shared/log.ts";
 import { ThreadResponder } from "../../../shared/runtime/thread-requests.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import type { LastEnd } from "../app-worker.ts";
-import { CHANGE_DROPPED, JOB_DROPPED, KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
+import { CHANGE_DROPPED, JOB_DROPPED, JOB_KEYLESS, KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
 import { lostOf } from "../jobs/tables/job-statements.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import type { CurrentJob } from "./current-job.ts";
@@ -154,7 +154,7 @@ export class AppWorkerSlot {
     if (notice.type === "dropped")
       return this.#log.warn(
         { place: notice.place, reason: notice.reason },
-        notice.isChange ? CHANGE_DROPPED : JOB_DROPPED,
+        notice.isRepeated ? JOB_KEYLESS : notice.isChange ? CHANGE_DROPPED : JOB_DROPPED,
       );
     if (notice.type === "idle") {
       const reason = `${notice.module} has returned without starting its jobs. Write: export default runJobs({ … })`;

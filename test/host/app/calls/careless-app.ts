@@ -49,6 +49,11 @@ export default (async (app, { pool }) => {
     return written.value.changes;
   });
   app.get("/unreturned", async (_request, reply) => void reply.send(createReadStream(import.meta.filename)));
+  app.post("/random", async () => (await pool.write(crypto.randomUUID(), add("random"))).lsn);
+  app.post("/exists", async (request) => {
+    const row: unknown = pool.read(request, () => undefined);
+    if (row) throw Object.assign(new Error("exists"), { statusCode: 409 });
+  });
   app.post("/keyless", async () => (await pool.write(null, add("keyless"))).lsn);
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));

@@ -82,11 +82,16 @@ it("a client gets the whole stream of a handler that sends it without `return`",
   expect(await (await fetch(`${address}/unreturned`)).text()).toBe(readFileSync(APP, "utf8"));
 });
 
-it("the log names a write without a key in a request, which a takeover may repeat", async () => {
-  expect(await post("/keyless")).toBe("200");
+it("the log names the missing `await` if the handler refuses the request because of it", async () => {
+  expect(await post("/exists")).toBe("409");
+  await until(() => logged.some(({ place }) => place?.includes(placeOf("/exists", "pool.read"))));
+});
+
+it.each(["/keyless", "/random"])("the log names the write of %s, which a takeover may repeat", async (path) => {
+  expect(await post(path)).toBe("200");
   const found = (): Line | undefined => logged.find(({ msg }) => msg.startsWith("a write in a request has no key"));
   await until(() => found() !== undefined);
-  expect(found()?.place).toContain(placeOf("/keyless", "pool.write"));
+  expect(found()?.place).toContain(placeOf(path, "pool.write"));
 });
 
 it("the calls of a listener do not belong to the request whose commit it hears of", async () => {

@@ -12,6 +12,7 @@ const effect = (job: string) => ["insert into effect (job) values (?)", job] as 
 
 // oxlint-disable-next-line import/no-default-export -- a worker is the default export of its module
 export default runJobs({
+  keyless: { run: async ({ id, pool }) => void (await pool.write(null, ["insert into effect (job) select ?", id])) },
   count: { run: ({ id, complete }: RunningJob) => complete(effect(id)), concurrency: 16 },
   slow: {
     run: async ({ id, complete }) => {
