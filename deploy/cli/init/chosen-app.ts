@@ -53,11 +53,11 @@ export function refuseBareName(app: string | undefined, file: string): void {
 export function requireApp({ file, pools }: Config, app: string | undefined): void {
   const wanted = app !== undefined && isAppPath(app) ? resolve(app) : app;
   if (wanted === undefined || pools.some((pool) => pool.app === wanted)) return;
-  const found = [...new Set(pools.map((pool) => pool.app))].join(", ");
+  const found = [...new Set(pools.map((pool) => (pool.run === null ? pool.app : "a server")))].join(", ");
   // A pool that has begun with `spaces` refuses every other application.
   const correct =
-    found === "spaces"
-      ? `to leave the data of spaces behind, write pools: [{ id: app, app: ${JSON.stringify(wanted)} }] there`
+    found === "spaces" || found === "a server"
+      ? `to leave the data of ${found} behind, write pools: [{ id: app, app: ${JSON.stringify(wanted)} }] there`
       : "correct `app` there if it is wrong";
   const reason = `${file} runs ${found}, not ${wanted}: ${correct}. Otherwise make a cluster in another folder, or give the application a pool of its own in this file`;
   throw new HotspareError("HS_USAGE", { reason });
