@@ -315,8 +315,11 @@ it.skipIf(noLan !== null)("doctor on a machine without a link names its own netw
   await cluster.settled();
   cluster.lan.unplug("2");
   const doctor = [process.execPath, MAIN, "doctor", "--config", cluster.config];
-  await until(() => !cluster.isReady("2"), { everyMs: 100 });
-  const said = cluster.lan.run("2", "sh", "-c", '"$@" 2>&1; true', "sh", ...doctor);
+  let said = "";
+  // For some seconds its proxy still has what the others have told it.
+  await until(
+    () => !(said = cluster.lan.run("2", "sh", "-c", '"$@" 2>&1; true', "sh", ...doctor)).includes("and others do"),
+  );
   expect(said).toContain("nothing outside this machine answers");
   expect(said).not.toContain("start that machine");
 });

@@ -137,7 +137,7 @@ test("the log names a stream that answers a POST, once", async () => {
     port: (server.address() as AddressInfo).port,
     ready: nothing,
     scan: nothing,
-    noted: nothing,
+    health: { noted: nothing, failedWrites: new FailedWrites(clock) },
     ends: async () => false,
     gate: { admit: async () => ({}), answer: async () => false },
     misplaced: { begins: () => null },

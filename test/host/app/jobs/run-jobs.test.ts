@@ -156,9 +156,11 @@ test("a delayed job waits, and data that JSON cannot hold or that is too large i
 });
 
 test("a job that inserts without a key is named once, with its line", async () => {
+  const before = errors.length;
   await add("keyless", { count: 2 });
   await ended();
-  const named = (): readonly unknown[] => errors.filter(({ msg }) => String(msg).startsWith("a write in a job has no"));
+  const named = (): readonly unknown[] =>
+    errors.slice(before).filter(({ msg }) => String(msg).startsWith("a write in a job has no"));
   await until(() => named().length > 0);
   expect(named()).toMatchObject([{ place: expect.stringMatching(/job-worker\.ts:\d+/) as unknown }]);
 });
