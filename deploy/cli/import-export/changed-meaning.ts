@@ -18,14 +18,16 @@ const ROWID = /\b(?:ROWID|_ROWID_|OID)\b/;
 
 /** Returns why; `null`: none of these changes concerns it. */
 export function changedMeaning(
-  { type, sql }: Definition,
+  { type, sql, table: own }: Definition,
   { widened, uncollated, renumbered }: ChangedTables,
 ): string | null {
   if (type !== "view" && type !== "trigger") return null;
   const wider = ALL_COLUMNS.test(bareSql(sql)) ? widened.filter((table) => mentions(sql, table)) : [];
   if (wider.length > 0)
     return `${MAY_DIFFER} * and NATURAL include the new key of ${wider.join(", ")}; name the columns instead`;
-  const shuffled = ROWID.test(bareSql(sql)) ? renumbered.filter((table) => mentions(sql, table)) : [];
+  const shuffled = ROWID.test(bareSql(sql))
+    ? renumbered.filter((name) => foldName(name) === foldName(own) || readsFrom(sql, name))
+    : [];
   if (shuffled.length > 0)
     return `${MAY_DIFFER} the rows of ${shuffled.join(", ")} get other rowids; make the key UNIQUE, and add an INTEGER PRIMARY KEY, which the import fills with the present ones`;
   const compared = uncollated.find(({ table, key }) => mentions(sql, table) && key.some((name) => mentions(sql, name)));
@@ -33,6 +35,12 @@ export function changedMeaning(
     ? null
     : `${MAY_DIFFER} the key of ${compared.table} loses its collation; add COLLATE where it compares or sorts that key`;
 }
+
+/** A column elsewhere in the statement may have the name of that table. */
+const readsFrom = (sql: string, table: string): boolean =>
+  (withoutComments(sql).match(/\b(?:from|join|update(?!\s+o[nf]\b))\b[^;]*/gi) ?? []).some((rest) =>
+    mentions(rest, table),
+  );
 
 /** Whether the name stands in the statement, with or without quotes. */
 export function mentions(sql: string, name: string): boolean {

@@ -4,6 +4,8 @@
  */
 import type { DatabaseSync } from "node:sqlite";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { CARRIED_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
+import { hasJobTime } from "./plain-database.ts";
 import { columnsOf, type SourceColumn, type SourceFile } from "./source-file.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 
@@ -59,7 +61,10 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
       );
     else {
       const hasRowid = hasHiddenRowid(source, name);
-      tables.push(matchColumns(table, columnsOf(state, table), source.columns(name), { problems, hasRowid }));
+      const carriesTime = name === "job_schedules" && hasJobTime(source.database);
+      tables.push(
+        matchColumns(table, columnsOf(state, table), source.columns(name), { problems, hasRowid, carriesTime }),
+      );
     }
   }
   if (problems.length > 0) throw source.refusal(problems.join("; "));
@@ -77,7 +82,11 @@ function matchColumns(
   table: string,
   own: readonly SourceColumn[],
   found: readonly SourceColumn[],
-  { problems, hasRowid }: { readonly problems: string[]; readonly hasRowid: boolean },
+  {
+    problems,
+    hasRowid,
+    carriesTime,
+  }: { readonly problems: string[]; readonly hasRowid: boolean; readonly carriesTime: boolean },
 ): MatchedTable {
   const stored = own.filter(({ isGenerated }) => !isGenerated);
   const missing = stored.filter(({ name }) => !found.some((column) => same(column.name, name)));
@@ -96,7 +105,10 @@ function matchColumns(
     .toSorted((one, other) => one.pk - other.pk)
     .map(({ name }) => name);
   const order = key.map((name) => `${quoteName(name)} collate binary`).join(", ");
-  const asFound = columns.map((name) => (name === fromRowid?.name ? `rowid as ${quoteName(name)}` : quoteName(name)));
+  const asFound = columns.map((name) => {
+    if (carriesTime && name === "last_ms") return `${CARRIED_TIME} as last_ms`;
+    return name === fromRowid?.name ? `rowid as ${quoteName(name)}` : quoteName(name);
+  });
   return {
     name: table,
     columns,

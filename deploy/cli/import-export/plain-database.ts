@@ -6,7 +6,7 @@ import { renameSync, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { CARRY_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
+import { CARRIED_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 import { syncFile } from "./sync-file.ts";
@@ -27,8 +27,7 @@ export function writePlainDatabase(pool: PoolId, store: string, file: string): P
     // What is left of Hotspare's tables must not stay in free pages.
     db.exec("pragma foreign_keys = off; pragma secure_delete = on; pragma journal_mode = delete");
     const names = tableNames(db);
-    const carriedMs = carriedTimeMs(db);
-    if (carriedMs !== null) db.prepare(CARRY_TIME).run(carriedMs);
+    if (hasJobTime(db)) db.exec(`update job_schedules set last_ms = ${CARRIED_TIME}`);
     for (const name of names.filter(isSystemName)) db.exec(`drop table ${quoteName(name)}`);
     const count = (what: string): number => Number(Object.values(db.prepare(`pragma ${what}`).get() ?? {})[0]);
     if (count("freelist_count") <= FEW_FREE * count("page_count")) return true;
@@ -50,12 +49,9 @@ export function writePlainDatabase(pool: PoolId, store: string, file: string): P
   });
 }
 
-/** Returns the log time of a state with jobs; `null`: it is an ordinary database, or has no jobs. */
-export function carriedTimeMs(db: DatabaseSync): bigint | null {
-  const names = tableNames(db);
-  if (!names.includes("hs_meta") || !names.includes("job_schedules")) return null;
-  return BigInt(Math.floor(Number(db.prepare("select log_time_ms from hs_meta").get()?.["log_time_ms"] ?? 0)));
-}
+/** Whether it is the state of a host, with jobs. */
+export const hasJobTime = (db: DatabaseSync): boolean =>
+  ["hs_meta", "job_schedules", "job_guard"].every((name) => tableNames(db).includes(name));
 
 function countViolations(db: DatabaseSync, pool: PoolId): number {
   try {

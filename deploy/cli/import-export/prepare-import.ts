@@ -17,7 +17,6 @@ import { FIRST_WRITE_VERSION } from "../../../shared/formats/journal/record-vers
 import type { Operation } from "../../../shared/formats/journal/record.ts";
 import type { Random } from "../../../shared/random.ts";
 import type { LoadedApp } from "../../../host/app/app.ts";
-import { CARRY_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
 import { StandalonePool } from "../../../host/commit/standalone-pool.ts";
 import { openApplier, type SqliteConnection } from "../../../host/store/sqlite/connection.ts";
 import { findViolation } from "../../../host/store/schema/schema-rules.ts";
@@ -27,7 +26,6 @@ import { openStore } from "../../../host/store/sqlite-store.ts";
 import { digestRows } from "../../../host/store/state-hash.ts";
 import { copyCounters } from "./copy-counters.ts";
 import { countDerived, digestTexts } from "./count-derived.ts";
-import { carriedTimeMs } from "./plain-database.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
 import { matchTables, type MatchedTable } from "./match-tables.ts";
@@ -65,8 +63,6 @@ export interface PreparedImport {
   readonly newestLsn: number;
   /** Why a pool with the first record format cannot have this schema; `null`: it can. */
   readonly tooNew: string | null;
-  /** What the last record does, after the rows were compared. */
-  readonly lastly: readonly Operation[];
   /** Number of records with rows. */
   readonly records: number;
   /** Returns the operation of one of them, from 0. */
@@ -136,11 +132,9 @@ class Rehearsal {
         ? counters
         : { type: "changes", schema: fingerprint, changeset: readFileSync(changesFile(folder, index)) };
     const content = this.#content.digest("hex") as Sha256;
-    const carriedMs = tables.some(({ name }) => name === "job_schedules") ? carriedTimeMs(source.database) : null;
-    const lastly: Operation[] = carriedMs === null ? [] : [{ type: "sql", sql: CARRY_TIME, parameters: [carriedMs] }];
     return {
       content,
-      lastly,
+
       tables: imported,
       absent,
       newestLsn,

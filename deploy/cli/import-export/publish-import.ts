@@ -141,7 +141,7 @@ async function journal(options: PublishOptions, { hosted, copy, checkpoints }: O
   while (hosted.lsn < prepared.newestLsn) {
     await hosted.journal([], Math.min(prepared.newestLsn - hosted.lsn, MAX_COMMITS));
   }
-  await hosted.journal([...prepared.lastly, { type: "sql", sql: FINISH_IMPORT, parameters: [] }]);
+  await hosted.journal([{ type: "sql", sql: FINISH_IMPORT, parameters: [] }]);
   const { slot } = await checkpoints.take("an import");
   return { slot, lsn: hosted.lsn, epoch: hosted.fence?.epoch ?? 0, continued };
 }

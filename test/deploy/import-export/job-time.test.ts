@@ -21,7 +21,7 @@ test.each(["restored.db", "state.db"])("job time goes on where it was after an i
   );
   if (name !== "state.db") writePlainDatabase(parsePoolId("main"), pool.path("state.db"), pool.path(name));
   makeApp(pool.path("app.mjs"), [jobTables]);
-  expect(await pool.run("import", pool.path(name), "--app", pool.path("app.mjs"))).toMatchObject({ code: 0 });
+  expect(await pool.run("import", pool.path(name), "--app", pool.path("app.mjs"))).toMatchObject({ code: 0, err: "" });
   await pool.run("restore", "--to", pool.path("again.db"));
   using again = new DatabaseSync(pool.path("again.db"));
   expect(again.prepare(`select last_ms / ${DAY_MS} as day from job_schedules`).all()).toEqual([{ day: 105 }]);

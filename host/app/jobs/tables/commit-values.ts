@@ -21,8 +21,8 @@ export const COMMIT_LSN = "/* lsn */ 0";
  */
 const START = "select last_ms as ms from job_schedules where name = ''";
 const BEGIN = `insert into job_schedules (name, job, last_ms) values ('', '', ${WALL_TIME} - ?) returning last_ms as ms`;
-/** Log time begins anew when a file is imported. With the last log time as its value, this lets job time go on. */
-export const CARRY_TIME = "update job_schedules set last_ms = last_ms + ? where name = ''";
+/** Log time begins anew when a file is imported. With this as `last_ms` of the schedules, job time goes on where it was. */
+export const CARRIED_TIME = "last_ms + iif(name = '', (select cast(log_time_ms as integer) from hs_meta), 0)";
 
 type Call = readonly [sql: string, ...parameters: readonly Parameter[]];
 
