@@ -161,7 +161,8 @@ export function runPage(
     });
   if (end.type === "failed")
     return frame({
-      title: "This was not done.",
+      // Its steps stay, such as a pool that was added and that no host can serve.
+      title: steps.length === 0 ? "This was not done." : "This was not completed.",
       content: html`<p>${end.error.message}</p>
         ${list}${done(home)}`,
     });
