@@ -16,6 +16,7 @@ import { nodeRemarks } from "../../../proxy/status/node-remarks.ts";
 import { backupText } from "../../../proxy/status/backup-status.ts";
 import { issuedTexts } from "../../../proxy/status/issued-certificates.ts";
 import { lostPools, lostPoolsText } from "../../../proxy/status/lost-pools.ts";
+import { silentOn } from "../../../proxy/status/findings/address-findings.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { clusterFindings } from "../../../proxy/status/findings/cluster-findings.ts";
@@ -175,13 +176,13 @@ function proxyTable(status: ClusterStatus, { colours, own }: StatusLook): string
   return rows.length === 0 ? "no proxies" : plainTable(["proxy", "health", "agrees", "clock", "remarks"], rows);
 }
 
-function addressTable({ addresses }: ClusterStatus, colours: boolean): string {
+function addressTable({ addresses, proxies }: ClusterStatus, colours: boolean): string {
   const { red } = createColors(colours);
-  const rows = addresses.map(({ ip, on, pool, holder, doubted, problems, rivals }) => [
+  const rows = addresses.map(({ ip, on, pool, holder, doubted, able, problems, rivals }) => [
     ip,
     on ?? "by a command",
     pool ?? "all",
-    holder ?? red("none"),
+    holder ?? red(silentOn({ able, problems }, proxies).length > 0 ? "not known" : "none"),
     safeText(
       [
         ...(doubted.length === 0 ? [] : [`${doubted.join(", ")} sees another holder`]),

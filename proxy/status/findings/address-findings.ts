@@ -121,9 +121,18 @@ function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Findin
   return { ...finding, lines: [unheldLine(address, proxies), ...causes.flatMap(({ lines = [] }) => lines)] };
 }
 
-function unheldLine({ ip, on, able, problems }: ClusterAddress, proxies: JudgedView["proxies"]): FindingLine {
+/** Returns the proxies that have said nothing of the address, and may have it. */
+export function silentOn(
+  { able, problems }: Pick<ClusterAddress, "able" | "problems">,
+  proxies: readonly { readonly id: string }[],
+): readonly string[] {
   const said = new Set([...able, ...problems.map(({ proxy }) => proxy)]);
-  const silent = proxies.map(({ id }) => id).filter((id) => !said.has(id));
+  return proxies.map(({ id }) => id).filter((id) => !said.has(id));
+}
+
+function unheldLine(address: ClusterAddress, proxies: JudgedView["proxies"]): FindingLine {
+  const { ip, on, able, problems } = address;
+  const silent = silentOn(address, proxies);
   if (silent.length > 0) {
     const text = `it is not known which proxy has ${ip}: none that answers, and there is no answer from ${silent.join(", ")}`;
     return passingError(SUBJECT, text, "run hotspare doctor on the machines of the silent proxies, too");
