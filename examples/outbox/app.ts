@@ -7,6 +7,9 @@ export const schema: SchemaEntry[] = [
   { id: "letter", sql: "create table letter (id integer primary key, text text not null) strict" },
 ];
 
+/** After an import, new letters get higher ids than those that wait. */
+export const newestLsn = "select max(id) from letter";
+
 export default (async (app, { pool }) => {
   app.post<{ Body: { text: string } }>("/letters", async (request) => {
     const { value } = await pool.write(request, (db, { lsn }) =>

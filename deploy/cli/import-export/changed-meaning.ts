@@ -29,11 +29,20 @@ export function changedMeaning(
     ? renumbered.filter((name) => foldName(name) === foldName(own) || readsFrom(sql, name))
     : [];
   if (shuffled.length > 0)
-    return `${MAY_DIFFER} the rows of ${shuffled.join(", ")} get other rowids; make the key UNIQUE, and add an INTEGER PRIMARY KEY, which the import fills with the present ones`;
+    return `${MAY_DIFFER} the rows of ${shuffled.join(", ")} get other rowids; make the key UNIQUE, and add \`row_id integer primary key\`, which the import fills with the present ones`;
   const compared = uncollated.find(({ table, key }) => mentions(sql, table) && key.some((name) => mentions(sql, name)));
   return compared === undefined
     ? null
     : `${MAY_DIFFER} the key of ${compared.table} loses its collation; add COLLATE where it compares or sorts that key`;
+}
+
+/** Whether the schema of the application has followed the advice on rowids in that reason. */
+export function keepsRowids(reason: string, schema: string): boolean {
+  const [, tables] = /the rows of (.+) get other rowids/.exec(reason) ?? [];
+  const numbered = [
+    ...schema.matchAll(/\bcreate\s+table\b([^(]+)\([^;]*\binteger\s+(?:not\s+null\s+)?primary\s+key\b/gi),
+  ];
+  return tables?.split(", ").every((table) => numbered.some(([, name = ""]) => mentions(name, table))) ?? false;
 }
 
 /** A column elsewhere in the statement may have the name of that table. */

@@ -1,5 +1,5 @@
 /** Finds the first value that differs between the file and the state, because a column's type converted it. */
-import type { SQLOutputValue } from "node:sqlite";
+import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import type { MatchedTable } from "./match-tables.ts";
 
@@ -28,14 +28,20 @@ export const rowName = ({ columns, key }: Pick<MatchedTable, "columns" | "key">,
 export function nullKeyAdvice(
   { name, columns, key }: Pick<MatchedTable, "name" | "columns" | "key">,
   row: Row,
+  file: DatabaseSync,
 ): string {
   const column = key.find((one) => row[columns.indexOf(one)] === null);
   if (column === undefined) return "";
   // NULL may mean "none" there, and a number would name another row.
-  if (key.length > 1)
+  const refers = file
+    .prepare(`select 1 from pragma_foreign_key_list(?) where "from" = ? collate nocase`)
+    .get(name, column);
+  if (key.length > 1 || refers !== undefined)
     return `. No part of a key may be NULL in a pool. In the schema of the application write UNIQUE (${key.join(", ")}) in place of the key, allow NULL in ${column}, and add a column \`row_id integer primary key\`, which the import fills`;
   const [table, id] = [name, column].map(quoteName);
-  return `. Give each row a key first, as with \`update ${table} set ${id} = rowid where ${id} is null\` in a copy of the file, or leave the table out with --without`;
+  const highest = file.prepare(`select cast(max(cast(${id} as integer)) as text) as n from ${table}`).get()?.["n"];
+  const number = Number(highest) > 0 ? `rowid + ${String(highest)}` : "rowid";
+  return `. Give each row a key first, as with \`update ${table} set ${id} = ${number} where ${id} is null\` in a copy of the file, or leave the table out with --without`;
 }
 
 function tellDifference(table: MatchedTable, row: Row, other: Row, at: number): string {

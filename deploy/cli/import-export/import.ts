@@ -36,7 +36,7 @@ import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
 import { SourceFile } from "./source-file.ts";
 import { isAppPath } from "../init/chosen-app.ts";
-import { MAY_DIFFER } from "./changed-meaning.ts";
+import { keepsRowids, MAY_DIFFER } from "./changed-meaning.ts";
 import { findProblems, suggestSchema, type SchemaProblem, type SuggestedEntry } from "./suggest-schema.ts";
 import { voidEntries } from "./void-entries.ts";
 import { Spinner } from "../terminal/spinner.ts";
@@ -233,6 +233,7 @@ function unmended(
   const kept = source.definitions().filter(({ sql }) => schema.some((entry) => entry.sql.includes(sql)));
   return problems
     .filter(({ name, reason }) => reason.startsWith(MAY_DIFFER) && kept.some((one) => one.name === name))
+    .filter(({ reason }) => !keepsRowids(reason, schema.map(({ sql }) => sql).join(";")))
     .flatMap(problemLines);
 }
 
@@ -244,6 +245,20 @@ const problemLines = ({ type, name, reason, suggestion }: SchemaProblem): readon
 const WITHOUT_FILES =
   "The database names stored files, but their contents stay in the old vault, so downloads will fail. To move a pool with its files, use hotspare pool export and pool attach; see docs/pools.md";
 
+/** A file does not say where its pool was. Only the code of the application hints that rows have such values. */
+function restartedValues({ name, register, newestLsn }: LoadedApp): readonly string[] {
+  const code = name === SPACES ? "" : String(register);
+  return [
+    ...(newestLsn === undefined && /\blsn\b/.test(code) ? [LSNS_ANEW] : []),
+    ...(code.includes("logTimeMs") ? [TIME_ANEW] : []),
+  ];
+}
+
+const LSNS_ANEW =
+  "LSNs begin anew in this pool. If rows have values of commit.lsn from another pool, the application must export newestLsn before the import; see docs/applications.md";
+const TIME_ANEW =
+  "Log time begins with 0 in this pool. Values of commit.logTimeMs that rows have from another pool lie in its future: correct or delete them";
+
 function tell(
   { tables, absent, records }: PreparedImport,
   published: PublishedImport | null,
@@ -252,7 +267,9 @@ function tell(
   const { pool, host } = place;
   if (tables.some(({ name, rows }) => name === "file_contents" && rows > 0)) context.warn(WITHOUT_FILES);
   const names = tables.map(({ name }) => name);
-  if (!options.json) for (const warning of voidEntries(place.app.schema, names)) context.warn(warning);
+  if (!options.json)
+    for (const warning of [...voidEntries(place.app.schema, names), ...restartedValues(place.app)])
+      context.warn(warning);
   const counted = tables.map(({ name, rows, hash }) => ({ name, rows, hash }));
   if (options.json) {
     return context.print(JSON.stringify({ pool: pool.id, host: host.id, tables: counted, absent, records, published }));

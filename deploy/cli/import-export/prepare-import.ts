@@ -172,7 +172,7 @@ class Rehearsal {
   #insert(table: MatchedTable, insert: string, row: Row): void {
     const { source } = this.#options;
     // SQLite would give it a number, and then refuse the row that has that one.
-    const advice = row.includes(null) ? nullKeyAdvice(table, row) : "";
+    const advice = row.includes(null) ? nullKeyAdvice(table, row, source.database) : "";
     if (advice !== "") throw this.#refuse(table, row, `its key is NULL${advice}`);
     const bytes = ROW_BYTES + row.reduce<number>((sum, value) => sum + bytesOf(value), 0);
     if (bytes > MAX_RECORD_BYTES - MIB)

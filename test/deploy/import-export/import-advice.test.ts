@@ -141,3 +141,29 @@ it("the advice for NULL in a key of two columns keeps the rows and their rowids"
   using restored = new DatabaseSync(pool.path("restored.db"));
   expect(restored.prepare("select * from s where row_id = 1").get()).toEqual({ row_id: 1, a: 2, b: null });
 });
+
+it("the advice for a key that is NULL gives an unused number, and none if the key names another row", async () => {
+  const rows = "insert into log values (null, 'a'), (1, 'b')";
+  makeFile(pool.path("one.db"), `create table log (id serial primary key, text); ${rows}`);
+  const [, cure = ""] = /`(update .*?)`/.exec((await importFile("one.db")).err) ?? [];
+  makeFile(pool.path("cured.db"), `create table log (id serial primary key, text); ${rows}; ${cure}`);
+  expect((await importFile("cured.db", "--dry-run")).code).toBe(0);
+  makeFile(pool.path("two.db"), `create table log (id int primary key references users, text); ${rows}`);
+  expect((await importFile("two.db")).err).toContain("write UNIQUE (id) in place of the key");
+});
+
+it("import no longer warns of rowids when the application keeps them", async () => {
+  const view = "CREATE VIEW v as select x from a order by rowid";
+  makeFile(pool.path("a.db"), `create table a (x text not null primary key); ${view}`);
+  makeApp(pool.path("app.mjs"), [
+    { id: "a", sql: `create table a (row_id integer primary key, x text unique); ${view}` },
+  ]);
+  expect(await importFile("a.db")).toMatchObject({ code: 0, err: "" });
+});
+
+it("import says that LSNs and log time begin anew if the application uses them", async () => {
+  const schema = 'export const schema = [{ id: "log", sql: "create table log (id integer primary key, text)" }];';
+  const route = 'app.post("/", (request) => pool.write(request, (_, { lsn, logTimeMs }) => [lsn, logTimeMs]))';
+  writeFileSync(pool.path("app.mjs"), `${schema} export default (app, { pool }) => void ${route};`);
+  expect((await importFile("source.db", "--without", "f")).err).toMatch(/export newestLsn.*Log time begins with 0/s);
+});
