@@ -254,6 +254,7 @@ class ProgramAnswers {
     const watched: WatchedWrite = {
       line: lineOf(request.raw),
       awaits: () => (awaited === "program" && isUpload() ? "other" : awaited),
+      isGivenUp: () => request.raw instanceof IncomingMessage && request.raw.socket.destroyed,
     };
     try {
       await ready().catch(notReceived);

@@ -17,6 +17,8 @@ export interface WatchedWrite {
   readonly line: string;
   /** Returns for whom the client waits. `other`: for the vault, or for its own upload. */
   readonly awaits: () => "program" | "other" | "nobody";
+  /** Returns whether the client has given up. */
+  readonly isGivenUp: () => boolean;
 }
 
 export interface WriteOutcome {
@@ -34,6 +36,7 @@ export class FailedWrites {
   readonly #open = new Map<WatchedWrite, number>();
   /** The longest wait for a good answer, as of a long poll. */
   #longestMs = 0;
+  #beganMs = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -50,7 +53,8 @@ export class FailedWrites {
   }
 
   began(request: WatchedWrite): void {
-    if (this.#open.size < MAX_WATCHED) this.#open.set(request, this.#clock.monotonicMs());
+    this.#beganMs = this.#clock.monotonicMs();
+    if (this.#open.size < MAX_WATCHED) this.#open.set(request, this.#beganMs);
   }
 
   heard(request: WatchedWrite, { status, write }: WriteOutcome): void {
@@ -75,9 +79,10 @@ export class FailedWrites {
   }
 
   #hanging(nowMs: number): readonly WatchedWrite[] {
+    const isOld = nowMs - this.#beganMs >= KNOWN_MS;
     for (const request of this.#open.keys()) {
       const awaited = request.awaits();
-      if (awaited === "nobody") this.#open.delete(request);
+      if (awaited === "nobody" || (isOld && request.isGivenUp())) this.#open.delete(request);
       else if (awaited === "other") this.#open.set(request, nowMs);
     }
     const limitMs = Math.max(HANG_MS, 2 * this.#longestMs);

@@ -30,7 +30,7 @@ export function watchWrites(fastify: FastifyInstance, { failedWrites, access, wr
       if (!watched.has(request) || reply.sent || reply.raw.headersSent || (destroyed && !complete)) return "nobody";
       return complete && writer.calls.isQuiet ? "program" : "other";
     };
-    const write = { line: writer.line, awaits };
+    const write = { line: writer.line, awaits, isGivenUp: () => reply.raw.destroyed };
     watched.set(request, write);
     failedWrites.began(write);
     done();

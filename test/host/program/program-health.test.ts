@@ -221,7 +221,7 @@ test.each([
 });
 
 test("a program that fails each write has a problem, also if it answers reads, until a write succeeds", () => {
-  const request = { line: "POST /", awaits: () => "nobody" as const };
+  const request = { line: "POST /", awaits: () => "nobody" as const, isGivenUp: () => false };
   health.answered();
   for (let count = 0; count < 20; count += 1) {
     expect(health.problem).toBeNull();

@@ -71,3 +71,10 @@ it.each(["/rpc?write", "/busy"])("a search by POST does not hide that each %s fa
   for (let count = 0; count < 20; count += 1) for (const one of [path, "/rpc"]) await post(one);
   expect(server.failedWrites.problem).toContain("have got an error of its own");
 });
+
+it("writes that hung once are forgotten after a minute, but not while their clients wait", async () => {
+  await letWait("/wait", 60_000);
+  expect(server.failedWrites.problem).not.toBeNull();
+  server.fastify.server.closeAllConnections();
+  await until(() => server.failedWrites.problem === null);
+});
