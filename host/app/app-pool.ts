@@ -88,9 +88,11 @@ export class AppPool implements Pool {
     }
     if (from === null && PoolCalls.present?.mayRepeat === true)
       slips.keyless(placeOfCall(trace, null), PoolCalls.present.request);
+    if (typeof nameOrRun === "string" && PoolCalls.present?.mayRepeat === true)
+      slips.keyed("name", nameOrRun, () => placeOfCall(trace, null), PoolCalls.present.request);
     if (typeof from !== "string") return this.#track("pool.write", from, run, trace);
     const request = PoolCalls.present?.request ?? null;
-    if (PoolCalls.present?.mayRepeat === true) slips.keyed(from, () => placeOfCall(trace, null), request);
+    if (PoolCalls.present?.mayRepeat === true) slips.keyed("key", from, () => placeOfCall(trace, null), request);
     const runWithKey = async (): Promise<WriteResult<T>> => {
       const written = await run();
       slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), { work: String(nameOrRun), request });

@@ -48,7 +48,7 @@ import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
-import { hasRunOnce, runsOnce } from "./route-rules.ts";
+import { hasRunOnce, misplacedRule, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
@@ -235,6 +235,8 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   });
   fastify.addHook("onRoute", (route) => {
     noteRoutePlace(route);
+    const reason = misplacedRule(route);
+    if (reason !== null) fastify.log.warn({ reason }, "the host ignores a rule of a route");
     const { handler } = route;
     route.handler = function (request, reply) {
       const scope = pool.scopeOf(request);

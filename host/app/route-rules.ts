@@ -1,5 +1,5 @@
 /** What a route tells Hotspare in its Fastify `config`: `{ config: { hotspare: { once: true } } }`. */
-import type { FastifyRequest } from "fastify";
+import type { FastifyRequest, RouteOptions } from "fastify";
 import { wasSentBefore } from "./proxied-request.ts";
 
 export interface RouteRules {
@@ -20,3 +20,15 @@ export const runsOnce = ({ routeOptions }: FastifyRequest): boolean => routeOpti
 
 /** Returns whether the handler must not run, because an earlier attempt at the request may have run it. */
 export const hasRunOnce = (request: FastifyRequest): boolean => runsOnce(request) && wasSentBefore(request);
+
+/** Returns what is wrong with the rules of a route; `null`: nothing. No error, because plugins have options of their own. */
+export function misplacedRule(route: RouteOptions): string | null {
+  const { config = {}, method, url } = route;
+  const rules: unknown = route.config?.hotspare ?? {};
+  const isWrong =
+    typeof rules !== "object" ||
+    Object.entries(rules ?? {}).some(([name, value]) => name !== "once" || typeof (value ?? false) !== "boolean");
+  return isWrong || "once" in config || "once" in route || "hotspare" in route
+    ? `${String(method)} ${url} may run twice. Write { config: { hotspare: { once: true } } }`
+    : null;
+}

@@ -9,6 +9,7 @@ import {
   FILE_UNNAMED,
   JOB_DROPPED,
   JOB_KEYLESS,
+  JOB_UNAWAITED,
   KEY_DOUBTFUL,
   LISTENER_FAILED,
   ROWID_STALE,
@@ -210,7 +211,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
-    [JOB_KEYLESS]: (fields) => mistake("each attempt of a job repeats the write", fields),
+    [JOB_KEYLESS]: (fields) => mistake("each attempt of a job may repeat the write", fields),
+    [JOB_UNAWAITED]: (fields) => mistake("a job did not await pool.read", fields),
     [WRITE_KEYLESS]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover may repeat the write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
     [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),

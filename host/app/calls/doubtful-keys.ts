@@ -53,7 +53,10 @@ export class DoubtfulKeys {
     this.#places.set(place, null);
     const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
     if (why === null) return;
-    const instead = request === null ? "null, or a key for each write" : "the request, and a name after it";
+    const own = use.attempt
+      ? "another key for each write, made of the id of the job and a name"
+      : "null, or a key for each write";
+    const instead = request === null ? own : "the request, and a name after it";
     this.#tell({ place, reason: `the key "${key}" ${why}, and a write with a used key does nothing. Pass ${instead}` });
   }
 
@@ -84,16 +87,26 @@ function isQuoted(text: string, place: string): boolean {
 }
 
 export const MAY_BE_RANDOM = /[\da-f]{12}/;
-const MAKES_NEW = /\b(?:randomUUID|randomBytes|Math\.random|Date\.now)\(/;
+export const MAKES_NEW = /\b(?:randomUUID|randomBytes|Math\.random|Date\.now)\(/;
 
-/** Whether the write at the place takes a random value or the time as its key, also from a constant just above it. */
-export function isMadeAnew(place: string): boolean {
+const LINES_ABOVE = 10;
+
+/** Returns the source of the key or name of the write at the place, and that of the constants just above it that it uses. */
+export function sourceOfKey(place: string, argument: "key" | "name" = "key"): string {
   const line = Number(/:(\d+):\d+$/.exec(place)?.[1]);
   const lines = sourceAt(place).split("\n");
-  const [, key = ""] = /\.write\(\s*([^,]*)/.exec(lines.slice(line - 1, line + 1).join(" ")) ?? [];
-  const above = lines.slice(Math.max(0, line - 10), line).join("\n");
-  const [, value = ""] = above.split(`const ${key} = `);
-  return MAKES_NEW.test(key) || MAKES_NEW.test(value.split(/[;\n]/, 1).join());
+  const [, key = "", name = ""] = /\.write\(([^,]*),([^,]*)/.exec(lines.slice(line - 1, line + 2).join(" ")) ?? [];
+  const text = argument === "key" ? key : name;
+  const words = new Set(text.match(/(?<![.\w])\w+/g));
+  const constants = [
+    ...lines
+      .slice(Math.max(0, line - LINES_ABOVE), line)
+      .join("\n")
+      .matchAll(/\bconst (\w+) ?=([^;\n]*)/g),
+  ];
+  // A step or a write stores its result, and a client may have sent a key.
+  const used = constants.filter(([, word = "", value = ""]) => words.has(word) && !/\bawait\b|\?\?|\|\|/.test(value));
+  return [text, ...used.map(([, , value]) => value)].join(" ");
 }
 
 function sourceAt(place: string): string {

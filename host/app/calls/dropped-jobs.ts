@@ -4,15 +4,14 @@
  * statements that a job returns or writes in place of passing them to `complete`.
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
+import { MAKES_NEW, sourceOfKey } from "./doubtful-keys.ts";
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
   readonly reason: string;
-  /** The dropped statement adds no job, but changes rows. */
-  readonly isChange?: true;
-  /** The statement has run, and would run again in the next attempt. */
-  readonly isRepeated?: true;
+  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. */
+  readonly kind?: "change" | "repeated" | "unawaited";
 }
 
 interface Watch {
@@ -85,21 +84,37 @@ export function findReturnedStatement(name: string, result: unknown): void {
   const sql: unknown = Object.getOwnPropertyDescriptor(result, 0)?.value;
   if (typeof sql !== "string" || !CHANGE.test(sql) || watch.places.has(name) || watch.places.size >= MAX_PLACES) return;
   watch.places.add(name);
-  watch.tell({ place: null, reason: `job ${name} has returned it. Pass it to complete`, isChange: true });
+  watch.tell({ place: null, reason: `job ${name} has returned it. Pass it to complete`, kind: "change" });
 }
 
+const judged = new Set<string>();
 /** Statements whose second run changes something again. */
 const ADDS = /^\s*insert\s+into\b(?![\s\S]*\b(?:on\s+conflict|not\s+exists)\b)|\b(\w+)\s*=\s*\1\s*(?:[+-]|\|\|)/i;
 
-/** Call it for a write without a key in a job. `callee`: the function that the job has called. */
-export function findRepeatedStatement(statements: readonly unknown[], callee: Maker["callee"]): void {
-  const watch = shared[KEY];
-  if (watch === undefined || watch.places.size >= MAX_PLACES) return;
+/** Call it for each write in a job. `callee`: the function that the job has called. */
+export function findRepeatedStatement(
+  key: string | null,
+  statements: readonly unknown[],
+  callee: Maker["callee"],
+): void {
   const sql = statements
     .map((one): unknown => (Array.isArray(one) ? one[0] : one))
     .find((one) => typeof one === "string" && ADDS.test(one));
-  if (typeof sql !== "string" || watch.places.has(sql)) return;
-  watch.places.add(sql);
-  const reason = "pass the statement to complete, or give the write a key with the id of the job";
-  watch.tell({ place: placeOfCall(traceCall(callee), null), reason, isRepeated: true });
+  if (typeof sql !== "string") return;
+  // The line takes some time to find. Keys of one line mostly differ only in their numbers.
+  const shape = `${String(key).replaceAll(/[\w-]*\d[\w-]*/g, "")} ${sql}`;
+  if (judged.has(shape) || judged.size >= MAX_CHECKS) return;
+  judged.add(shape);
+  const place = placeOfCall(traceCall(callee), null);
+  const made = key === null || place === null ? "" : sourceOfKey(place);
+  if (key !== null && !MAKES_NEW.test(made) && !/(?<![.\w])(?:job\.)?token\b/.test(made)) return;
+  const reason = "pass the statement to complete, or give the write a key of the id of the job and a fixed name";
+  tellOnce({ place, reason, kind: "repeated" });
+}
+
+export function tellOnce(found: DroppedJob): void {
+  const watch = shared[KEY];
+  if (watch === undefined || watch.places.has(found.place) || watch.places.size >= MAX_PLACES) return;
+  watch.places.add(found.place);
+  watch.tell(found);
 }

@@ -3,7 +3,7 @@ import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
 import { nearestPlace, placeOfCall } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
-import { DoubtfulKeys, isMadeAnew, MAY_BE_RANDOM } from "./doubtful-keys.ts";
+import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import type { PoolCalls, Slip } from "./pool-calls.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
@@ -20,7 +20,8 @@ export const ROWID_STALE = "last_insert_rowid() was used before this function ha
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const WRITE_KEYLESS =
   "a write in a request has no key, and takes effect twice if a proxy sends the request again";
-export const JOB_KEYLESS = "a write in a job has no key, and takes effect in each attempt";
+export const JOB_KEYLESS = "a write in a job has no key, and may take effect in each attempt";
+export const JOB_UNAWAITED = "a job did not await a read, and ended without its result";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -80,12 +81,12 @@ export class SlipLog {
   }
 
   /** Only the source shows whether the handler has made a key, or its client. `findPlace` takes some time. */
-  keyed(key: string, findPlace: () => string | null, request: string | null): void {
+  keyed(argument: "key" | "name", key: string, findPlace: () => string | null, request: string | null): void {
     if (this.#lookups >= MAX_PLACES || !MAY_BE_RANDOM.test(key)) return;
     this.#lookups += 1;
     const place = findPlace();
-    if (place === null || !this.#isNew(place, WRITE_KEYLESS) || !isMadeAnew(place)) return;
-    const reason = "its key is another one in each attempt. Pass the request to pool.write";
+    if (place === null || !this.#isNew(place, WRITE_KEYLESS) || !MAKES_NEW.test(sourceOfKey(place, argument))) return;
+    const reason = `its ${argument} is another one in each attempt. Pass the request to pool.write, and only fixed names`;
     this.#log.warn({ place, request, reason }, WRITE_KEYLESS);
   }
 

@@ -4,7 +4,7 @@
  */
 import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import type { WorkerPool } from "../app-worker.ts";
-import { findRepeatedStatement } from "../calls/dropped-jobs.ts";
+import { findRepeatedStatement, tellOnce } from "../calls/dropped-jobs.ts";
 import { PoolCalls, type Slip } from "../calls/pool-calls.ts";
 
 export interface JobCallsOptions {
@@ -30,7 +30,7 @@ export class JobCalls {
     this.#calls = new PoolCalls({ tell, isOver });
     const read: WorkerPool["read"] = (...call) => this.track("pool.read", read, () => pool.read(...call));
     const write: WorkerPool["write"] = (key, ...statements) => {
-      if (key === null) findRepeatedStatement(statements, write);
+      findRepeatedStatement(key, statements, write);
       return this.track("pool.write", write, () => pool.write(key, ...statements));
     };
     this.pool = { id: pool.id, read, write };
@@ -59,6 +59,12 @@ export class JobCalls {
   async over(): Promise<void> {
     const slip = this.#calls.isQuiet ? null : await this.#calls.over();
     if (slip?.failure) throw slip.failure.error;
+  }
+
+  /** Call it when the function of the job has ended. */
+  findUnawaited(): void {
+    for (const { call, place } of this.#calls.unawaited)
+      if (call === "pool.read") tellOnce({ place, reason: "write await before it", kind: "unawaited" });
   }
 
   /** File and line of the job's code that has failed; `null`: unknown. */

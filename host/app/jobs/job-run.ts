@@ -136,9 +136,13 @@ export class JobRun {
     };
     try {
       const work = async (): Promise<void> => {
-        const result: unknown = await run(job);
-        findDroppedJobs(currentJob());
-        if (this.#end === null) findReturnedStatement(name, result);
+        try {
+          const result: unknown = await run(job);
+          findDroppedJobs(currentJob());
+          if (this.#end === null) findReturnedStatement(name, result);
+        } finally {
+          this.calls.findUnawaited();
+        }
       };
       await Promise.race([runAsJob(this.claim, work), stopped]);
       await Promise.race([this.calls.over(), stopped]);

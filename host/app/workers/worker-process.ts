@@ -172,8 +172,7 @@ const NOTICE = new MessageSchema(
       type: Type.Literal("dropped"),
       place: textOrNull,
       reason: Type.String(),
-      isRepeated: Type.Optional(Type.Literal(true)),
-      isChange: Type.Optional(Type.Literal(true)),
+      kind: Type.Optional(Type.Union([Type.Literal("change"), Type.Literal("repeated"), Type.Literal("unawaited")])),
     }),
   ]),
 );

@@ -8,7 +8,14 @@ import type { Log } from "../../../shared/log.ts";
 import { ThreadResponder } from "../../../shared/runtime/thread-requests.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import type { LastEnd } from "../app-worker.ts";
-import { CHANGE_DROPPED, JOB_DROPPED, JOB_KEYLESS, KEY_DOUBTFUL, VALUES_MISSING } from "../calls/slip-log.ts";
+import {
+  CHANGE_DROPPED,
+  JOB_DROPPED,
+  JOB_KEYLESS,
+  JOB_UNAWAITED,
+  KEY_DOUBTFUL,
+  VALUES_MISSING,
+} from "../calls/slip-log.ts";
 import { lostOf } from "../jobs/tables/job-statements.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import type { CurrentJob } from "./current-job.ts";
@@ -33,6 +40,8 @@ export interface AppWorkerSlotOptions {
 
 /** Maximum time that a worker may take to stop. */
 const STOP_MS = 5000;
+
+const SLIPS = { change: CHANGE_DROPPED, repeated: JOB_KEYLESS, unawaited: JOB_UNAWAITED };
 
 const nothing = (): void => undefined;
 
@@ -154,7 +163,7 @@ export class AppWorkerSlot {
     if (notice.type === "dropped")
       return this.#log.warn(
         { place: notice.place, reason: notice.reason },
-        notice.isRepeated ? JOB_KEYLESS : notice.isChange ? CHANGE_DROPPED : JOB_DROPPED,
+        notice.kind === undefined ? JOB_DROPPED : SLIPS[notice.kind],
       );
     if (notice.type === "idle") {
       const reason = `${notice.module} has returned without starting its jobs. Write: export default runJobs({ … })`;
@@ -216,7 +225,7 @@ export class AppWorkerSlot {
 }
 
 /** Node.js prints an error like this before its stack: `TypeError [CODE]: reason`, or `FATAL ERROR: reason`. */
-const ERROR_LINE = /^\s*(?:(?:Uncaught )?\w*Error\b.*|FATAL ERROR): /;
+const ERROR_LINE = /^\s*\[?(?:(?:Uncaught )?\w*Error\b.*|FATAL ERROR): /;
 const MAX_LETTERS = 300;
 
 /** Finds in the output of a process the error that has ended it, with its place in the application. */
@@ -238,7 +247,10 @@ export class PrintedError {
     else if (line.startsWith("}")) this.#isCause = false;
     else if (this.#isCause) return;
     else if (ERROR_LINE.test(line)) {
-      this.#text = line.trim().slice(0, MAX_LETTERS);
+      this.#text = line
+        .trim()
+        .replace(/^\[(.*)\](?: \{)?$/, "$1")
+        .slice(0, MAX_LETTERS);
       this.#place = null;
     } else if (this.#text !== null) this.#place ??= nearestPlace({ stack: line });
   }

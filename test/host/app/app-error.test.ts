@@ -94,3 +94,18 @@ it("an async listener that fails is logged, and ends no host", async () => {
   await own.close();
   expect(JSON.stringify(lines)).toContain("no row");
 });
+
+it.each<[object, number]>([
+  [{ config: { once: true } }, 1],
+  [{ hotspare: { once: true } }, 1],
+  [{ config: { hotspare: { onse: true } } }, 1],
+  [{ config: { hotspare: { once: true } } }, 0],
+])("a route with the options %j gets %i warning", async (options, count) => {
+  const before = lines.length;
+  const pays: App = (app) => void app.post("/pay", options, () => "paid");
+  const app = { name: "test", register: pays, schema: [] };
+  await (await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log })).close();
+  expect(lines.slice(before).filter((line) => JSON.stringify(line).includes("POST /pay may run twice"))).toHaveLength(
+    count,
+  );
+});

@@ -50,6 +50,10 @@ export default (async (app, { pool }) => {
   });
   app.get("/unreturned", async (_request, reply) => void reply.send(createReadStream(import.meta.filename)));
   app.post("/random", async () => (await pool.write(crypto.randomUUID(), add("random"))).lsn);
+  app.post("/named", async (request) => {
+    const id = crypto.randomUUID();
+    return (await pool.write(request, `order ${id}`, add("named"))).lsn;
+  });
   app.post("/exists", async (request) => {
     const row: unknown = pool.read(request, () => undefined);
     if (row) throw Object.assign(new Error("exists"), { statusCode: 409 });

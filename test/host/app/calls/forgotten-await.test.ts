@@ -87,12 +87,15 @@ it("the log names the missing `await` if the handler refuses the request because
   await until(() => logged.some(({ place }) => place?.includes(placeOf("/exists", "pool.read"))));
 });
 
-it.each(["/keyless", "/random"])("the log names the write of %s, which a takeover may repeat", async (path) => {
-  expect(await post(path)).toBe("200");
-  const found = (): Line | undefined => logged.find(({ msg }) => msg.startsWith("a write in a request has no key"));
-  await until(() => found() !== undefined);
-  expect(found()?.place).toContain(placeOf(path, "pool.write"));
-});
+it.each(["/keyless", "/random", "/named"])(
+  "the log names the write of %s, which a takeover may repeat",
+  async (path) => {
+    expect(await post(path)).toBe("200");
+    const found = (): Line | undefined => logged.find(({ msg }) => msg.startsWith("a write in a request has no key"));
+    await until(() => found() !== undefined);
+    expect(found()?.place).toContain(placeOf(path, "pool.write"));
+  },
+);
 
 it("the calls of a listener do not belong to the request whose commit it hears of", async () => {
   expect(await post("/heard")).toBe("200");

@@ -155,12 +155,15 @@ test("a delayed job waits, and data that JSON cannot hold or that is too large i
   expect(await jobs()).toHaveLength(1);
 });
 
-test("a job that inserts without a key is named once, with its line", async () => {
+test.each([
+  ["keyless", "a write in a job has no"],
+  ["random", "a write in a job has no"],
+  ["blind", "a job did not await a read"],
+])("the slip of the job %s is named once, with its line", async (name, begin) => {
   const before = errors.length;
-  await add("keyless", { count: 2 });
+  await add(name, { count: 2 });
   await ended();
-  const named = (): readonly unknown[] =>
-    errors.slice(before).filter(({ msg }) => String(msg).startsWith("a write in a job has no"));
+  const named = (): readonly unknown[] => errors.slice(before).filter(({ msg }) => String(msg).startsWith(begin));
   await until(() => named().length > 0);
   expect(named()).toMatchObject([{ place: expect.stringMatching(/job-worker\.ts:\d+/) as unknown }]);
 });

@@ -23,3 +23,9 @@ it.each([
 ])("the host names the error that ended a worker with %s", (_, output, text) => {
   expect(textOf(output)).toBe(text);
 });
+
+it("an error without a stack is found, as that of fetch", () => {
+  const error = new PrintedError();
+  for (const line of ["[TypeError: fetch failed] {", "  [cause]: Error: connect ECONNREFUSED", "}"]) error.hear(line);
+  expect(error.text).toBe("TypeError: fetch failed");
+});
