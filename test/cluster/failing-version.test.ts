@@ -123,3 +123,14 @@ test("a pool whose server answers reads and no write is failing, until another v
   await nodes.command("switchover");
   expect(await Promise.all(posts)).not.toContain(false);
 });
+
+test("a host goes offline and online beside a pool whose application no host has", async () => {
+  nodes = await Nodes.make({ hosts: 2 });
+  nodes.startAll();
+  await nodes.served();
+  await nodes.output("pool", "add", "typo", "--app", "./tood.ts", "--route", "/typo");
+  await until(() => ["host-a", "host-b"].every((host) => nodes.log(host).includes("there is no such file")));
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  expect(await nodes.command("node", "offline", "host-a")).toContain("host-a is offline");
+  await expect(nodes.command("node", "online", "host-a")).rejects.toThrow(/is online, but cannot take over.*tood/);
+});

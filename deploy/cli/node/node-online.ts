@@ -55,7 +55,9 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
 /** Whether the host has caught up as far as it can: its application does not suit the other pools. */
 const needsPerson = (config: Config, host: string, snapshot: ClusterSnapshot): boolean =>
   config.pools.every((pool) => {
-    const unfit = poolEntryAt(snapshot, host, pool.id)?.unfit ?? "";
-    const isStuck = ENTRY_FAILED.test(unfit) || ENTRY_UNKNOWN.test(unfit);
+    const entry = poolEntryAt(snapshot, host, pool.id);
+    const unfit = entry?.unfit ?? "";
+    const isStuck =
+      ENTRY_FAILED.test(unfit) || ENTRY_UNKNOWN.test(unfit) || entry?.alarm?.startsWith("HS_APP_") === true;
     return isStuck || catchUpStatus({ ...config, pools: [pool] }, host, snapshot) === null;
   });

@@ -72,6 +72,7 @@ function livingState({ node, kind, report }: Seen, decisions: Decisions): State 
   const pools = report?.pools ?? [];
   const resting = pools.filter(({ role }) => role === "offline");
   if (isOut) return resting.length === pools.length ? "offline" : "in transition";
-  const isBack = resting.every(({ pool }) => notInPoolReason(decisions, node, pool) !== null);
+  // A pool with an alarm did not open, as with a missing application. To wait would not change that.
+  const isBack = resting.every(({ pool, alarm }) => alarm !== null || notInPoolReason(decisions, node, pool) !== null);
   return isBack && pools.length > 0 ? "up" : "in transition";
 }

@@ -54,6 +54,8 @@ function lackingFor(
   const serving = findServing(snapshot, pool)?.host.id ?? null;
   // Another primary that continues to serve is enough.
   if (serving !== null && serving !== node) return null;
+  // The pool loses nothing with a host that cannot load its application.
+  if (serving === null && poolEntryAt(snapshot, node, pool)?.alarm?.startsWith("HS_APP_") === true) return null;
   const others = rankHosts(config, pool, { snapshot, except: node });
   if (others.some(({ unfit }) => unfit === null)) return null;
   const reasons = others.map(({ host, unfit }) => `${host}: ${unfit}`).join("; ") || "there is no other host";
