@@ -138,10 +138,11 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
 function refuseUnheld({ addresses, pools, proxies, source }: ClusterStatus): void {
   const isExported = (pool: string | null): boolean => pools.some(({ id, exported }) => id === pool && exported);
   const unheld = addresses.find(({ holder, pool }) => holder === null && !isExported(pool));
-  if (source !== "proxies" || unheld === undefined) return;
-  const details = { what: "the cluster", address: unheld.ip, reason: "no proxy has this address. Run hotspare doctor" };
+  if (unheld === undefined) return;
+  const reason = `no proxy ${source === "proxies" ? "" : "that answers "}has this address. Run hotspare doctor`;
+  const details = { what: "the cluster", address: unheld.ip, reason };
   const message = `No proxy can move the address ${unheld.ip}: ${strandedText(unheld.ip, proxies) ?? STILL_ROUTED}. Run hotspare doctor`;
-  throw new HotspareError("HS_UNREACHABLE", details, unheld.on === null ? { message } : {});
+  throw new HotspareError("HS_UNREACHABLE", details, unheld.on === null && source === "proxies" ? { message } : {});
 }
 
 /** No client gets through if each proxy has such a certificate. One whose clock is wrong may only believe so. */

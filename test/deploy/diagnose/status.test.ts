@@ -283,6 +283,22 @@ describe("status", () => {
     expect((await status(file)).out).toContain("no proxy can be asked from this machine");
   });
 
+  test("fails if no proxy runs that could have the floating address", async () => {
+    const pools = [{ pool: "main", role: "primary", serving: true, epoch: 1, slot: 9, lagMs: 0, alarm: null }];
+    const file = configOf(
+      [await nobody()],
+      [await listener({ "/health": { host: "host-1", version: "0.1.0", pools } })],
+    );
+    const text = readFileSync(file, "utf8").replace(
+      'listen: "127.0.0.1:60000"',
+      'listen: "0.0.0.0:60000", advertise: "127.0.0.1:60000"',
+    );
+    writeFileSync(file, `${text}\naddresses: [{ ip: 192.0.2.100/24, on: eth0 }]\n`);
+    const { code, out, err } = await status(file);
+    expect([code, err]).toEqual([69, expect.stringContaining("no proxy that answers has this address")]);
+    expect(out).toMatch(/eth0 +all +not known/);
+  });
+
   test("names a proxy that does not answer, and believes the others", async () => {
     const file = configOf([await nobody(), await proxy()], [1]);
     const { code, out } = await status(file);
