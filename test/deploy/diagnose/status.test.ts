@@ -293,7 +293,10 @@ describe("status", () => {
       'listen: "127.0.0.1:60000"',
       'listen: "0.0.0.0:60000", advertise: "127.0.0.1:60000"',
     );
-    writeFileSync(file, `${text}\naddresses: [{ ip: 192.0.2.100/24, on: eth0 }]\n`);
+    writeFileSync(
+      file,
+      `${text}\naddresses: [{ ip: 192.0.2.100/24, on: eth0 }]\ntokens: [{ id: all, sha256: none, spaces: "*", rights: [read] }]`,
+    );
     const { code, out, err } = await status(file);
     expect([code, err]).toEqual([69, expect.stringContaining("no proxy that answers has this address")]);
     expect(out).toMatch(/eth0 +all +not known/);
