@@ -35,6 +35,7 @@ import { MessageServer } from "../shared/wire/transport/message-server.ts";
 import { watchMembers } from "../shared/vault/members/watch-members.ts";
 import { vaultMarkOf } from "../shared/vault/vault-place.ts";
 import { addressHelperPath } from "./addresses/address-helper.ts";
+import { ownAddresses } from "../shared/net/this-machine.ts";
 import { hardwareOf } from "./addresses/hardware-of.ts";
 import { hasConnections } from "./addresses/has-connections.ts";
 import { orderCertificate } from "./certificates/order-certificate.ts";
@@ -129,6 +130,7 @@ export async function runProxy(
       dialHelper: () => dialPath(addressHelperPath(process.env, id)),
       hasConnections,
       hardwareOf,
+      ...(predecessor && { inherited: ownAddresses }),
     },
     ...(identity instanceof IssuedIdentity && {
       certificateParts: { secret, identity, readCa: (file) => readFile(file, "utf8"), order: orderCertificate },

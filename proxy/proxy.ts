@@ -308,7 +308,7 @@ class ProxyNode {
     this.#stopping.abort(new Error("the proxy stops"));
     this.#wake.stop();
     this.#selfMonitor.stop();
-    this.#keeper?.close();
+    this.#keeper?.close(!this.#transport.isOpen);
     await this.#listeners.stop();
     this.#transport.close();
   }

@@ -74,18 +74,15 @@ export class AddressHelper {
 
   tell(wanted: readonly WantedAddress[]): void {
     this.#number += 1;
-    const items = wanted.map(
-      ({ ip, on, mode, round, machine }) => `${ip} ${on ?? ""} ${mode} ${round} ${machine ?? NO_MACHINE}`,
-    );
     // A helper that reads nothing gets no more: it would read old wishes later.
-    if (this.#socket?.writableLength === 0) this.#socket.write(`${this.#number} ${items.join(";")}\n`);
+    if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted));
   }
 
-  /** The helper removes all addresses. */
-  close(): void {
+  /** The helper removes all addresses but `kept`. Those stay for a moment, until the next process of this proxy names them. */
+  close(kept: readonly WantedAddress[] = []): void {
     this.#closed = true;
     this.#retry();
-    this.#socket?.end(`${this.#number + 1} \n`);
+    this.#socket?.end(lineOf(this.#number + 1, kept));
   }
 
   #connect(): void {
@@ -112,4 +109,11 @@ export class AddressHelper {
     this.#answeredMs = this.#options.clock.monotonicMs();
     this.#options.onAnswer();
   }
+}
+
+function lineOf(number: number, wanted: readonly WantedAddress[]): string {
+  const items = wanted.map(
+    ({ ip, on, mode, round, machine }) => `${ip} ${on ?? ""} ${mode} ${round} ${machine ?? NO_MACHINE}`,
+  );
+  return `${number} ${items.join(";")}\n`;
 }

@@ -29,13 +29,13 @@ import { addressEvents, type AddressMemory } from "../core/addresses/address-eve
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
 import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
-import { AddressMovers } from "./address-movers.ts";
+import { AddressMovers, type AddressMoversOptions } from "./address-movers.ts";
 import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
 
 /** What floating addresses need from outside. */
-export interface AddressParts {
+export interface AddressParts extends Pick<AddressMoversOptions, "inherited"> {
   readonly datagrams: Datagrams;
   readonly keys: Pick<KeyRing, "signing" | "accepted">;
   /** Connects to the address helper of this machine. */
@@ -166,10 +166,10 @@ export class AddressKeeper {
     for (let turn = 0; turn < BACKLOG; turn += 1) await new Promise<void>((resolve) => void setImmediate(resolve));
   }
 
-  close(): void {
+  close(isReplaced = false): void {
     this.#cancel();
     this.#beats?.close();
-    this.#movers?.close();
+    this.#movers?.close(isReplaced);
     [this.#beats, this.#movers, this.#holders] = [null, null, new Map()];
   }
 

@@ -1,28 +1,39 @@
 /** Gives this machine floating addresses: those on an interface through the address helper, others by their commands. */
 import type { Socket } from "node:net";
 import { bareIp } from "../../shared/net/floating-ip.ts";
+import { LISTEN_MS } from "../core/addresses/holder-state.ts";
+import { rivalOf } from "../status/address-status.ts";
 import { AddressCommands, type AddressCommandsOptions } from "./address-commands.ts";
 import { AddressHelper, type WantedAddress } from "./address-helper.ts";
 
 export interface AddressMoversOptions extends AddressCommandsOptions {
   /** Connects to the address helper. */
   readonly dial: () => Socket;
+  /** Returns the addresses of this machine, if this process replaces another one of its proxy. */
+  readonly inherited?: () => ReadonlySet<string>;
 }
+
+/** By then a new process has claimed what nobody else wants. */
+const INHERITED_MS = 2 * LISTEN_MS;
 
 export class AddressMovers {
   readonly #options: AddressMoversOptions;
   readonly #commands: AddressCommands;
   #helper: AddressHelper | null = null;
-  #helped: readonly string[] = [];
+  #helped: readonly WantedAddress[] = [];
+  readonly #inherited: Set<string>;
+  readonly #beganMs: number;
 
   constructor(options: AddressMoversOptions) {
     this.#options = options;
     this.#commands = new AddressCommands(options);
+    this.#inherited = new Set(options.inherited?.());
+    this.#beganMs = options.clock.monotonicMs();
   }
 
   /** Returns the state of each address, in the words of the helper; `silent`: the helper does not answer. */
   states(): ReadonlyMap<string, string> {
-    const told = this.#helper?.states() ?? new Map(this.#helped.map((address) => [address, "silent"]));
+    const told = this.#helper?.states() ?? new Map(this.#helped.map(({ ip }) => [bareIp(ip), "silent"]));
     return new Map([...told, ...this.#commands.states()]);
   }
 
@@ -32,10 +43,10 @@ export class AddressMovers {
 
   tell(wanted: readonly WantedAddress[]): void {
     const helped = wanted.filter(({ on }) => on !== null);
-    this.#helped = helped.map(({ ip }) => bareIp(ip));
+    this.#helped = helped;
     if (helped.length > 0) {
       this.#helper ??= new AddressHelper(this.#options);
-      this.#helper.tell(helped);
+      this.#helper.tell(helped.map((one) => this.#withInherited(one)));
     } else {
       this.#helper?.close();
       this.#helper = null;
@@ -43,8 +54,20 @@ export class AddressMovers {
     this.#commands.tell(wanted.filter(({ on }) => on === null));
   }
 
-  close(): void {
-    this.#helper?.close();
+  /** `isReplaced`: the next process of this proxy gets the addresses that no other proxy has taken. */
+  close(isReplaced = false): void {
+    this.#helper?.close(this.#helped.filter(({ mode }) => isReplaced && mode === "share"));
     this.#commands.close();
+  }
+
+  /** Keeps an address of the last process while this one still listens for other proxies. */
+  #withInherited(wanted: WantedAddress): WantedAddress {
+    const address = bareIp(wanted.ip);
+    if (!this.#inherited.has(address)) return wanted;
+    const isOver = this.#options.clock.monotonicMs() - this.#beganMs >= INHERITED_MS;
+    if (wanted.mode === "watch" && !isOver && rivalOf(this.states().get(address)) === null)
+      return { ...wanted, mode: "check" };
+    this.#inherited.delete(address);
+    return wanted;
   }
 }

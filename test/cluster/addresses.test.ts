@@ -275,6 +275,27 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     },
   );
 
+  it("keep their address when a new process takes the place of the only running proxy", LONG, async () => {
+    cluster = new AddressCluster();
+    await startWithHolder(["3"], () => true);
+    const before = cluster.log("proxy", "3").length;
+    await cluster.signal("proxy", "3", "SIGUSR2");
+    const seen = new Set<string>();
+    try {
+      await until(
+        () =>
+          seen.add(cluster.machinesWith().join()) &&
+          cluster.log("proxy", "3").slice(before).includes("proxy-3 has the address"),
+        { everyMs: 20 },
+      );
+      await cluster.written();
+      expect([[...seen], (await cluster.figures("check")).setbacks]).toEqual([["3"], {}]);
+    } finally {
+      // The cluster ends only processes that it has started.
+      for (const { pid } of events("3", "listening").slice(1)) process.kill(pid, "SIGKILL");
+    }
+  });
+
   it("notice nothing when a new process takes the place of its proxy", LONG, async () => {
     cluster = new AddressCluster();
     cluster.startAll();
