@@ -56,6 +56,8 @@ export interface Service {
   readonly offline: boolean;
   readonly someRouted: boolean;
   readonly allRouted: boolean;
+  /** The same without pools that have just been added. */
+  readonly usedRouted: boolean;
   /** A host to which it sends requests answers late. */
   readonly doubts: boolean;
   /** `null`: no pool has a host. */
@@ -294,13 +296,13 @@ export class AddressKeeper {
 
   #fitness(): HolderFitness {
     const { clock, service } = this.#options;
-    const { accepts, someRouted, allRouted, prospect } = service();
+    const { accepts, someRouted, usedRouted, prospect } = service();
     const nowMs = clock.monotonicMs();
     if (someRouted || prospect === "takeover") this.#routedMs = nowMs;
     const states = this.#movers?.states();
     return {
       ready: this.#beats !== null && nowMs - this.#routedMs < READY_MS,
-      routed: allRouted,
+      routed: usedRouted,
       leaving: this.#departure === "leaving" || !accepts,
       shares: this.#shares,
       able: this.#ips.filter((ip) => isUsable(states?.get(ip))),

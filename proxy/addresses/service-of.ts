@@ -29,11 +29,13 @@ export function serviceOf(
     showsExpired(state.own) &&
     peers.some(({ isSilent, content }) => !isSilent && content !== null && !showsExpired(content));
   const trusted = [...routed].filter((host) => (state.hosts.get(host)?.rejectedMs ?? null) === null).length;
+  const isFit = !isStranded && !isRefused && !isWorse && trusted === routed.size;
   return {
     accepts: serving > 0,
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: trusted > 0 && !isRefused,
-    allRouted: allPoolsRouted(state) && !isStranded && !isRefused && !isWorse && trusted === routed.size,
+    allRouted: allPoolsRouted(state) && isFit,
+    usedRouted: isFit && waitingPools(state).every((view) => routed.size > 0 && isNew(view, state.seenMs)),
     doubts: [...routed].some((host) => state.hosts.get(host)?.verdict.type === "suspect"),
     writer,
     prospect: isRefused ? "none" : prospectOf(state),
@@ -42,16 +44,35 @@ export function serviceOf(
   };
 }
 
-function prospectOf({ hosts, pools, routes }: ProxyState): Prospect {
-  const waiting = [...pools.values()].filter(({ pool, state }) => !routes.get(pool) && state !== "exported");
+const waitingPools = ({ pools, routes }: ProxyState): readonly PoolView[] =>
+  [...pools.values()].filter(({ pool, state }) => !routes.get(pool) && state !== "exported");
+
+function prospectOf(state: ProxyState): Prospect {
+  const { hosts, seenMs } = state;
+  const waiting = waitingPools(state);
   const able = [...hosts.values()].filter(({ verdict, report }) => verdict.type !== "down" && report?.body.probe.ok);
   if (waiting.length === 0 || able.length === 0) return "none";
   if (waiting.some((view) => able.some((health) => isTakingOver(health, view, hosts)))) return "takeover";
-  return waiting.every((view) => worksElsewhere(view)) ? "elsewhere" : "standby";
+  if (waiting.some((view) => isTakenByOthers(view, hosts, seenMs))) return "outvoted";
+  return waiting.some((view) => worksElsewhere(view)) ? "elsewhere" : "standby";
 }
 
 /** A standby may notice the last writes of a dead primary so much later. */
 const NOTICED_MS = 2000;
+
+/** So long a fence says something about the present. */
+const NEWS_MS = 30_000;
+
+/** A host has taken the pool over long after this proxy last heard it, so other proxies give orders. */
+function isTakenByOthers({ fence, fenceSinceMs }: PoolView, hosts: ProxyState["hosts"], nowMs: number): boolean {
+  const owner = [...hosts.values()].find(({ host }) => host === fence?.owner);
+  if (owner?.verdict.type !== "down" || owner.report === null) return false;
+  return fenceSinceMs > owner.report.sentMs + NOTICED_MS && nowMs - fenceSinceMs < NEWS_MS;
+}
+
+/** Proxies learn of a new pool at different moments, and one that does not know it yet is no better. */
+const isNew = ({ epoch, fence, fenceSinceMs }: PoolView, nowMs: number): boolean =>
+  fence === null || (epoch === 0 && nowMs - fenceSinceMs < NEWS_MS);
 
 const worksElsewhere = ({ incident, standbyVotes }: PoolView): boolean =>
   incident !== null &&

@@ -29,8 +29,11 @@ export interface Solitude {
  */
 export function allowedAlone({ proxies, forMs, idleMs, isProven, prospect }: Solitude): "all" | "its own" | "none" {
   if (proxies === 1) return "all";
-  if (proxies === 2) return idleMs < (prospect === "elsewhere" ? UNROUTED_MS : READY_MS) ? "all" : "none";
+  const othersWork = prospect === "elsewhere" || prospect === "outvoted";
+  if (proxies === 2) return idleMs < (othersWork ? UNROUTED_MS : READY_MS) ? "all" : "none";
   if (forMs < UNROUTED_MS) return "its own";
+  // The majority will take the remaining pools of its host, too.
+  if (prospect === "outvoted") return "none";
   if (idleMs >= (prospect === "standby" ? READY_MS : UNROUTED_MS)) return "none";
   return isProven || prospect === "takeover" ? "all" : "its own";
 }

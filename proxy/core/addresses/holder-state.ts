@@ -65,9 +65,10 @@ export interface Writer {
 
 /**
  * What a proxy can expect for pools without a host. `takeover`: a host that it reaches, and that writes to the vault, takes
- * one over. `standby`: such a host could. `elsewhere`: that host sees in the vault that the primaries still work.
+ * one over. `standby`: such a host could. `elsewhere`: that host sees in the vault that a primary still works.
+ * `outvoted`: it sees there that hosts take over which this proxy does not reach.
  */
-export type Prospect = "takeover" | "standby" | "elsewhere" | "none";
+export type Prospect = "takeover" | "standby" | "elsewhere" | "outvoted" | "none";
 
 /** `term`: grows with each takeover, so that of two claims the newer one is known. */
 export interface AddressClaim {

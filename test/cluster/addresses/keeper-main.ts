@@ -41,6 +41,7 @@ function start(): AddressKeeper {
       offline: false,
       someRouted: true,
       allRouted: true,
+      usedRouted: true,
       doubts: false,
       prospect: "none",
       answeredMs: Number.POSITIVE_INFINITY,

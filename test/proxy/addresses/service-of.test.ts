@@ -1,8 +1,9 @@
 /** What a proxy knows of the host behind it when the proxies choose who has a floating address. */
 import { expect, it } from "vitest";
 import { serviceOf } from "../../../proxy/addresses/service-of.ts";
+import { parsePoolId } from "../../../shared/ids.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
-import { A, B, C, fence, primary, report, SELF, World } from "../core/world.ts";
+import { A, B, C, fence, primary, report, RULES, SELF, World } from "../core/world.ts";
 
 type Probe = HostReport["probe"];
 
@@ -83,4 +84,16 @@ it("a proxy without a primary counts only on hosts that it reaches, and that wri
   expect(prospect()).toBe("takeover");
   world.after(1).heard(B, report(B, takingOver, { probe: { ...LATE, ageMs: 2500 } }));
   expect(prospect()).toBe("none");
+});
+
+it("a proxy knows that it is outvoted when a host takes over that it has long lost", () => {
+  const world = new World().atWork().dead(A).dead(C).after(3000);
+  world.heard(B, report(B, { fence: fence(C, 2) }));
+  expect(serviceOf(world.state, SELF, SERVING, { data: null }, []).prospect).toBe("outvoted");
+});
+
+it("a proxy that learns of a new pool first is not ready, but as fit for addresses as before", () => {
+  const added = RULES.pools.map((rules) => ({ ...rules, pool: parsePoolId("added") }));
+  const { state } = new World().atWork().configure({ pools: [...RULES.pools, ...added] });
+  expect(serviceOf(state, SELF, SERVING, { data: null }, [])).toMatchObject({ allRouted: false, usedRouted: true });
 });

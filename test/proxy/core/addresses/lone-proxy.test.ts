@@ -55,3 +55,11 @@ it("the holder beside the primary leads its address back, and the cut-off one of
   world.hearRival(SECOND, ADDRESS);
   expect(counts()).toEqual([first + 1, second]);
 });
+
+it("a cut-off holder gives up when the others take pools over, although its host still serves some", () => {
+  const world = settled(3);
+  world.cut = new Set([FIRST]);
+  world.change(FIRST, { routed: false, prospect: "outvoted" });
+  world.run(3000);
+  expect(world.layout()).toEqual([[SECOND]]);
+});
