@@ -190,3 +190,14 @@ describeWith(["faketime"], "after a primary has begun to serve with a clock that
     expect(JSON.parse(await nodes.command("undo", "--lsn", wanted, "--json"))).toMatchObject({ back: 4 });
   });
 });
+
+test("undo does not say that nothing was deleted after a space was", async () => {
+  const nodes = await Nodes.make({ hosts: 1 });
+  onTestFinished(() => nodes.end());
+  nodes.startAll();
+  await nodes.served();
+  expect((await fetch(`${nodes.url()}/spaces/shop`, { method: "PUT" })).ok).toBe(true);
+  const at = await moment();
+  expect((await fetch(`${nodes.url()}/spaces/shop`, { method: "DELETE" })).ok).toBe(true);
+  expect(await nodes.command("undo", "--at", at, "--yes")).toContain("neither compares nor brings back spaces");
+});

@@ -232,7 +232,8 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
   requireParents(db, lost);
   const questions = questionsAbout(first);
   db.exec("rollback");
-  if (!json) context.print([textOf(lost), ...reused.map(reusedText), ...droppedColumnTexts(db, wanted)].join("\n"));
+  if (!json)
+    context.print([textOf(lost, leftAlone), ...reused.map(reusedText), ...droppedColumnTexts(db, wanted)].join("\n"));
   requireAnswers(questions);
   const isWanted =
     reused.length > 0 ||
@@ -331,7 +332,9 @@ function resultText(
   ].join("\n");
 }
 
-function textOf(lost: readonly LostRows[]): string {
+function textOf(lost: readonly LostRows[], leftAlone: readonly string[]): string {
+  if (lost.length === 0 && leftAlone.includes("documents"))
+    return "undo neither compares nor brings back spaces and their documents: hotspare sql --at shows them, and hotspare restore --at has them. No other rows were deleted or changed";
   if (lost.length === 0)
     return `nothing was deleted or changed of what was there at that time\nOnly rows were compared. For missing files use hotspare restore --at.\n${LATER}`;
   const rows = lost.map(({ table, deleted, changed, isDropped }) => [
