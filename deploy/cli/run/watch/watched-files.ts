@@ -1,6 +1,7 @@
 /** Watches the code of the applications of a cluster, for `hotspare up --watch`. */
+import { unwatchFile, watchFile, type Stats } from "node:fs";
 import { dirname, extname, isAbsolute, join, resolve, sep } from "node:path";
-import { watch } from "chokidar";
+import { watch, type FSWatcher } from "chokidar";
 import { placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 
@@ -43,15 +44,47 @@ export async function watchFiles(config: Config, changed: (path: string) => void
       .slice(folder.length)
       .split(sep)
       .some((name) => name.startsWith(".") || FOREIGN.has(name));
-  const ofCode = watchedFolders(config).map((folder) =>
+  const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
       ignoreInitial: true,
       ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path))),
     }).on("all", (_, path) => {
       if (CODE.has(extname(path))) changed(path);
+    });
+  const watchers = new Map(watchedFolders(config).map((folder) => [folder, watchCode(folder)]));
+  const ends = [...watchers.keys()].map((folder) =>
+    whenReplaced(folder, () => {
+      void watchers.get(folder)?.close();
+      watchers.set(
+        folder,
+        watchCode(folder).once("ready", () => changed(folder)),
+      );
     }),
   );
-  const watchers = [...ofCode, watch(file, { ignoreInitial: true }).on("all", () => changed(file))];
-  await Promise.all(watchers.map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))));
-  return async () => void (await Promise.all(watchers.map((watcher) => watcher.close())));
+  watchers.set(
+    file,
+    watch(file, { ignoreInitial: true }).on("all", () => changed(file)),
+  );
+  await Promise.all(
+    [...watchers.values()].map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))),
+  );
+  return async () => {
+    for (const end of ends) end();
+    await Promise.all([...watchers.values()].map((watcher) => watcher.close()));
+  };
+}
+
+const LOOK_MS = 200;
+
+/** A build often makes its folder anew, and a watcher stays with the old one. Returns a function that ends the looking. */
+function whenReplaced(folder: string, replaced: () => void): () => void {
+  let wasGone = false;
+  const compare = (now: Stats, before: Stats): void => {
+    // A new folder may get the inode of a deleted one.
+    const isYounger = now.birthtimeMs !== before.birthtimeMs;
+    if (now.ino !== 0 && (wasGone || now.ino !== before.ino || isYounger)) replaced();
+    wasGone = now.ino === 0;
+  };
+  watchFile(folder, { interval: LOOK_MS }, compare);
+  return () => unwatchFile(folder, compare);
 }

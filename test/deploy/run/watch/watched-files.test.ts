@@ -1,0 +1,29 @@
+import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { watchFiles } from "../../../../deploy/cli/run/watch/watched-files.ts";
+import { configOf, EXAMPLE, temporaryFolder } from "../../../shared/config/example-config.ts";
+import { until } from "../../../until.ts";
+
+const root = temporaryFolder();
+
+it.each([
+  ["deleted", (folder: string) => rmSync(folder, { recursive: true })],
+  ["renamed", (folder: string) => renameSync(folder, `${folder}.old`)],
+])("changes are noticed after a build has %s the folder, and made it anew", async (name, remove) => {
+  const [folder, file] = [join(root, name), join(root, "hotspare.yaml")];
+  mkdirSync(folder);
+  writeFileSync(file, "");
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, app: join(folder, "app.ts") }));
+  const seen: string[] = [];
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path)));
+  // The clock of a file system stands still for milliseconds.
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  remove(folder);
+  mkdirSync(folder);
+  await until(() => seen.includes(folder));
+  writeFileSync(join(folder, "app.ts"), "");
+  await until(() => seen.includes(join(folder, "app.ts")));
+  expect(seen[0]).toBe(folder);
+});
