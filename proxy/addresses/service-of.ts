@@ -60,14 +60,16 @@ function prospectOf(state: ProxyState): Prospect {
 /** A standby may notice the last writes of a dead primary so much later. */
 const NOTICED_MS = 2000;
 
+/** By then a standby has reported the fence of a host that took over and died at once. */
+const REPORTED_MS = 600;
 /** So long a fence says something about the present. */
 const NEWS_MS = 30_000;
 
-/** A host has taken the pool over long after this proxy last heard it, so other proxies give orders. */
+/** A host has taken the pool over after this proxy last heard it, so other proxies give orders. */
 function isTakenByOthers({ fence, fenceSinceMs }: PoolView, hosts: ProxyState["hosts"], nowMs: number): boolean {
   const owner = [...hosts.values()].find(({ host }) => host === fence?.owner);
   if (owner?.verdict.type !== "down" || owner.report === null) return false;
-  return fenceSinceMs > owner.report.sentMs + NOTICED_MS && nowMs - fenceSinceMs < NEWS_MS;
+  return fenceSinceMs > owner.report.sentMs + REPORTED_MS && nowMs - fenceSinceMs < NEWS_MS;
 }
 
 /** Proxies learn of a new pool at different moments, and one that does not know it yet is no better. */

@@ -124,6 +124,8 @@ export interface HolderState {
   /** How long ago that was when it last looked: of a pause since then it knows nothing. */
   readonly idleMs: number;
   readonly prospect: Prospect;
+  /** When another machine last used an address of this one. */
+  readonly rivalMs: number;
   /** When it sent the last heartbeat that one of its primaries has answered. */
   readonly answeredMs: number;
   /** Since when it has heard no other proxy; `null`: it hears one. */
@@ -166,6 +168,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   writerMs: Number.NEGATIVE_INFINITY,
   idleMs: Number.POSITIVE_INFINITY,
   prospect: "none",
+  rivalMs: Number.NEGATIVE_INFINITY,
   answeredMs: Number.NEGATIVE_INFINITY,
   aloneMs: nowMs,
   joinedMs: nowMs,
@@ -207,7 +210,9 @@ export function mayHaveBeenTaken(before: HolderState, state: HolderState, { prox
   const isSure = aloneMs === null || (proxies.length === 2 && idleMs === 0 && reachesPrimary(state));
   return [...peers].some(([id, { heardMs, isRefused }]) => {
     const [wasMs, isMs] = [before.seenMs - (before.peers.get(id)?.heardMs ?? heardMs), seenMs - heardMs];
-    return !isRefused && RECLAIM_MS.some((ms) => wasMs < ms && isMs >= ms && (isSure || ms > READY_MS));
+    return (
+      !isRefused && RECLAIM_MS.some((ms) => wasMs < ms && isMs >= ms && (isSure || (ms > READY_MS && idleMs === 0)))
+    );
   });
 }
 

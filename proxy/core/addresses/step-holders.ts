@@ -73,7 +73,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
     event.address === address &&
     !contested.has(address) &&
     // Or this proxy is cut off, and the holder leads its address back.
-    !(isAlone && told.idleMs > 0) &&
+    !(isAlone && (told.idleMs > 0 || rules.proxies.length > 2)) &&
     nowMs - (told.defendedMs.get(address) ?? Number.NEGATIVE_INFINITY) >= DEFEND_MS;
   const defended = [...claims.keys()].filter((address) => defends(address));
   const isLate = (address: string): boolean =>
@@ -120,7 +120,7 @@ export const isCutOff = (state: HolderState, nowMs: number, rules: HolderRules):
   allowedNow(state, nowMs, rules) === "none";
 
 const allowedNow = (
-  { aloneMs, wroteMs, idleMs, prospect }: HolderState,
+  { aloneMs, wroteMs, idleMs, prospect, rivalMs }: HolderState,
   nowMs: number,
   { proxies }: HolderRules,
 ): ReturnType<typeof allowedAlone> =>
@@ -130,7 +130,8 @@ const allowedNow = (
         proxies: proxies.length,
         forMs: nowMs - aloneMs,
         idleMs,
-        prospect,
+        // Another proxy has taken over, so not all of them have failed.
+        prospect: prospect === "standby" && rivalMs >= aloneMs ? "elsewhere" : prospect,
         isProven: wroteMs !== null && wroteMs > aloneMs,
       });
 
@@ -169,8 +170,9 @@ function withAddresses(state: HolderState, nowMs: number, { addresses, proxies }
 function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules: HolderRules): HolderState {
   switch (event.type) {
     case "tick":
-    case "rival":
       return state;
+    case "rival":
+      return { ...state, rivalMs: nowMs };
     case "own":
       return {
         ...state,

@@ -63,3 +63,14 @@ it("a cut-off holder gives up when the others take pools over, although its host
   world.run(3000);
   expect(world.layout()).toEqual([[SECOND]]);
 });
+
+it("a cut-off holder that hears another machine use its address neither defends it nor waits for its standby", () => {
+  const world = settled(3);
+  const before = world.announcements(FIRST, ADDRESS);
+  world.cut = new Set([FIRST]);
+  world.run(500);
+  world.hearRival(FIRST, ADDRESS);
+  world.change(FIRST, { ...NO_PRIMARY, prospect: "standby" });
+  world.run(2500);
+  expect([world.layout(), world.announcements(FIRST, ADDRESS)]).toEqual([[[SECOND]], before]);
+});
