@@ -91,7 +91,7 @@ export function companionData(data: string, names: readonly string[], kept: stri
 
 /** Files that were in a folder before the pool came there. */
 export const foreignData = (data: string, aside: string): string =>
-  `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them. ${OTHER_SERVER}`;
+  `${data} had other files when this host first served the pool there. They are in ${aside} now, and nobody deletes them. ${OTHER_SERVER} and a new folder, and copy them there`;
 
 /** A folder that had the data of the pool earlier, and is back. */
 export const olderData = (data: string, aside: string): string =>

@@ -71,8 +71,7 @@ export class FirstData {
     if (this.#mayServe || this.#isBegun(store)) return null;
     const { data, pool, pools } = this.#options;
     const former = formerPool(pools, pool, data);
-    if (former !== null)
-      return `${data} has a copy of the data of pool ${former}, which may be old. Write the id ${former} back. If the pool shall begin with this copy, delete ${join(pools, former)}`;
+    if (former !== null) return formerText(data, former, join(pools, former, "program"));
     this.#ask();
     const problem = this.#judge(this.#look());
     this.#mayServe = problem === null;
@@ -153,6 +152,13 @@ const listOf = (hosts: readonly NodeId[]): string => hosts.join(" and ");
 /** Returns the pool whose server had the folder before, such as one with another id. */
 const formerPool = (pools: string, pool: PoolId, data: string): string | null =>
   readdirSync(pools).find((name) => name !== pool && isNamedIn(join(pools, name, "program", HOLDS), data)) ?? null;
+
+/** Names only the note for deletion: the folder around it may have files of people. */
+function formerText(data: string, former: string, folder: string): string {
+  const before = join(folder, "before");
+  const own = existsSync(before) ? ` The files that were there earlier are in ${before}.` : "";
+  return `${data} has a copy of the data of pool ${former}, which may be old. Write the id ${former} back.${own} To begin a new pool, leave its first data in that folder on one host, empty the folder on the others, and then delete the file ${join(folder, HOLDS)} on each`;
+}
 
 function hasVersion(store: State): boolean {
   try {
