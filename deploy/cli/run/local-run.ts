@@ -138,12 +138,16 @@ class LocalRun {
   async #watch(): Promise<() => Promise<void>> {
     const folders = watchedFolders(this.#config);
     this.#report.note(`watching the code in ${folders.join(", ")}`);
-    return await watchFiles(this.#config, (path) => {
-      // Hosts that run apply the configuration by themselves. Others may have ended because of a mistake in it.
-      const isNeeded =
-        path !== this.#config.file || this.#nodes.all.some(({ kind, pid }) => kind === "host" && pid === null);
-      if (isNeeded) this.#nodes.changed(path);
-    });
+    return await watchFiles(
+      this.#config,
+      (path) => {
+        // Hosts that run apply the configuration by themselves. Others may have ended because of a mistake in it.
+        const isNeeded =
+          path !== this.#config.file || this.#nodes.all.some(({ kind, pid }) => kind === "host" && pid === null);
+        if (isNeeded) this.#nodes.changed(path);
+      },
+      this.#context.clock,
+    );
   }
 
   get #logs(): string {

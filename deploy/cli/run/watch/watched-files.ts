@@ -2,6 +2,9 @@
 import { unwatchFile, watchFile, type Stats } from "node:fs";
 import { dirname, extname, isAbsolute, join, resolve, sep } from "node:path";
 import { watch, type FSWatcher } from "chokidar";
+import type { Clock } from "../../../../shared/clock.ts";
+import { sha256 } from "../../../../shared/hash.ts";
+import { linesIn } from "../../../../shared/local-files.ts";
 import { placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 
@@ -34,7 +37,11 @@ export function watchedFolders({ file, pools }: Pick<Config, "file" | "pools">):
 }
 
 /** Calls `changed` with the path of each file that was changed, added or removed, the configuration included. Returns a function that ends it. */
-export async function watchFiles(config: Config, changed: (path: string) => void): Promise<() => Promise<void>> {
+export async function watchFiles(
+  config: Config,
+  changed: (path: string) => void,
+  clock: Clock,
+): Promise<() => Promise<void>> {
   const { file, hosts, pools, vault } = config;
   const data = [...hosts.map((host) => host.data), ...pools.map((pool) => pool.data)].filter((place) => place !== null);
   const ignored = [join(dirname(file), "logs"), vault.directory, ...data];
@@ -44,12 +51,15 @@ export async function watchFiles(config: Config, changed: (path: string) => void
       .slice(folder.length)
       .split(sep)
       .some((name) => name.startsWith(".") || FOREIGN.has(name));
+  const ofServers = watchedFolders({ file, pools: pools.filter(({ run }) => run !== null) });
+  const over = new AbortController();
+  const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);
   const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
       ignoreInitial: true,
       ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path))),
     }).on("all", (_, path) => {
-      if (CODE.has(extname(path))) changed(path);
+      if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : changed)(path);
     });
   const watchers = new Map(watchedFolders(config).map((folder) => [folder, watchCode(folder)]));
   const ends = [...watchers.keys()].map((folder) =>
@@ -69,9 +79,25 @@ export async function watchFiles(config: Config, changed: (path: string) => void
     [...watchers.values()].map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))),
   );
   return async () => {
+    over.abort();
     for (const end of ends) end();
     await Promise.all([...watchers.values()].map((watcher) => watcher.close()));
   };
+}
+
+/** Chokidar tells of only the first change of a file within 50 ms. */
+const WRITTEN_MS = 60;
+
+/** A server may delete and build its code at each start, which must not start it again for ever. */
+function withOtherContent(changed: (path: string) => void, clock: Clock): (path: string) => void {
+  const hashes = new Map<string, string>();
+  return (path) =>
+    void clock.after(WRITTEN_MS, () => {
+      const text = linesIn(path).join("\n");
+      if (text === "" || hashes.get(path) === sha256(text)) return;
+      hashes.set(path, sha256(text));
+      changed(path);
+    });
 }
 
 const LOOK_MS = 200;

@@ -2,6 +2,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { watchFiles } from "../../../../deploy/cli/run/watch/watched-files.ts";
+import { systemClock } from "../../../../shared/system-clock.ts";
 import { configOf, EXAMPLE, temporaryFolder } from "../../../shared/config/example-config.ts";
 import { until } from "../../../until.ts";
 
@@ -17,7 +18,7 @@ it.each([
   const config = configOf(EXAMPLE);
   const pools = config.pools.map((pool) => ({ ...pool, app: join(folder, "app.ts") }));
   const seen: string[] = [];
-  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path)));
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
   // The clock of a file system stands still for milliseconds.
   await new Promise((resolve) => setTimeout(resolve, 20));
   remove(folder);
@@ -26,4 +27,21 @@ it.each([
   writeFileSync(join(folder, "app.ts"), "");
   await until(() => seen.includes(join(folder, "app.ts")));
   expect(seen[0]).toBe(folder);
+});
+
+it("a server that builds the same code again is not started anew", async () => {
+  const folder = join(root, "server");
+  const [file, built, source] = [join(root, "hotspare.yaml"), join(folder, "built.js"), join(folder, "source.ts")];
+  mkdirSync(folder);
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, run: `cd ${folder} && npm start` }));
+  const seen: string[] = [];
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
+  for (const text of ["one", "two", "three"]) {
+    const before = seen.filter((path) => path === source).length;
+    writeFileSync(built, "the same");
+    writeFileSync(source, text);
+    await until(() => seen.filter((path) => path === source).length > before);
+  }
+  expect(seen.filter((path) => path === built)).toHaveLength(1);
 });
