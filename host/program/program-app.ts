@@ -168,7 +168,7 @@ class ProgramAnswers {
     const { response } = begun;
     let { body } = begun;
     const status = response.statusCode ?? 502;
-    if (await ends({ status })) throw new Unanswered();
+    if (await ends({ status, line: lineOf(request.raw) })) throw new Unanswered();
     const headers = answerHeaders(response.headers, port);
     for (;;) {
       // Otherwise it may have read a mixture of two databases, or written to a file of which no mark knows.
@@ -268,7 +268,7 @@ class ProgramAnswers {
         return { ...brokenOff(keepMs), isStored: !isPart };
       });
       awaited = "other";
-      if (await ends(answer)) throw new Unanswered();
+      if (await ends({ status: answer.status, line: watched.line })) throw new Unanswered();
       await scan();
       const hasWritten = await gate.answer(writer, { ...answer, request: watched.line });
       if (answer.status < 400) health.noted(hasWritten);

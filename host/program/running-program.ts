@@ -12,7 +12,7 @@ export interface RunningProgram extends FolderScanner {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
   /** Whether the program ends. A broken connection may be the first sign of that, or the `answer` of a web server in front, so pass each one. */
-  readonly ends: (answer?: { readonly status: number }) => Promise<boolean>;
+  readonly ends: (answer?: { readonly status: number; readonly line: string }) => Promise<boolean>;
   readonly health: Pick<ProgramHealth, "noted" | "failedWrites">;
   readonly misplaced: Pick<MisplacedData, "begins" | "find">;
   /** Requests that are under way. */
@@ -50,7 +50,7 @@ export function endsOf(
   };
   return async (answer) => {
     if (answer !== undefined) {
-      health.heard();
+      health.heard(answer.status, answer.line);
       return await endsFor(backends.judge(answer.status, health));
     }
     if (await Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)])) return true;

@@ -26,6 +26,7 @@ const LINE_MS = 60_000;
 const MAX_LETTERS = 1000;
 const MAX_OUTPUT_LETTERS = 600;
 const SECOND_MS = 1000;
+const PRINTED_MS = 100;
 /** A failure after a longer time has nothing to do with the one before. */
 const SERIES_MS = 60_000;
 /** A program that went on for so long after an error has probably not ended because of it. */
@@ -65,6 +66,8 @@ export class ProgramHealth {
   #idleWrites: number | null = 0;
   /** How many requests of clients it has answered. */
   answers = 0;
+  /** When the log last named a failed request. */
+  #toldMs = Number.NEGATIVE_INFINITY;
   readonly failedWrites: FailedWrites;
   /** The requests under way at a program whose own code has answered nobody yet; `null`: it has. */
   #unanswered: ReadonlySet<unknown> | null = null;
@@ -232,9 +235,20 @@ export class ProgramHealth {
   }
 
   /** Call it for each answer to a client. */
-  heard(): void {
+  heard(status: number, line: string): void {
+    const { clock, log } = this.#options;
+    const nowMs = clock.monotonicMs();
     this.answers += 1;
     this.#unanswered = null;
+    if (status < 500 || nowMs - this.#toldMs < SECOND_MS) return;
+    this.#toldMs = nowMs;
+    const [method, path] = line.split(" ");
+    // Many programs print the error after their answer.
+    clock.after(PRINTED_MS, () => {
+      const error = this.#errorMs !== null && nowMs - this.#errorMs < SECOND_MS ? this.#error.text : null;
+      const reason = `status ${status}${error === null ? "" : `. The last error of the server: ${error}`}`;
+      log.warn({ method, path, reason }, "a request failed");
+    });
   }
 
   /** Notes a good answer to a request that may write: whether the data of the program has changed meanwhile. */

@@ -226,11 +226,22 @@ test("a program that fails each write has a problem, also if it answers reads, u
   for (let count = 0; count < 20; count += 1) {
     expect(health.problem).toBeNull();
     health.failedWrites.heard(request, { status: 500, write: "none" });
-    health.heard();
+    health.heard(200, "GET /");
     health.failedWrites.heard(request, { status: 401, write: "none" });
   }
   health.found("the database is locked", 1000);
   expect(health.problem).toMatch(/^the program fails its writes: 20 writing requests.*the database is locked$/);
   health.failedWrites.heard(request, { status: 201, write: "done" });
   expect(health.problem).toBe("the database is locked");
+});
+
+test("the log names a failed request with the error that the program prints after it, once a second", async () => {
+  const told: unknown[] = [];
+  const log = { ...silent, warn: (fields: unknown) => void told.push(fields) };
+  health = new ProgramHealth({ clock, log, failures: new ProgramFailures(clock) });
+  for (const status of [404, 500, 500]) health.heard(status, "POST /orders");
+  health.onLine("TypeError: no customer");
+  await clock.pass(1000);
+  const reason = "status 500. The last error of the server: TypeError: no customer";
+  expect(told).toEqual([{ method: "POST", path: "/orders", reason }]);
 });
