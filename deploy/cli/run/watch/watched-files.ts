@@ -5,7 +5,7 @@ import { watch, type FSWatcher } from "chokidar";
 import type { Clock } from "../../../../shared/clock.ts";
 import { sha256 } from "../../../../shared/hash.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
-import { placedCommand } from "../../../../shared/config/server-folder.ts";
+import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 
 /** Files that a program runs. It may write others itself, which must not start it anew. */
@@ -30,7 +30,11 @@ const FOREIGN = new Set(["node_modules", "__pycache__", "venv"]);
 /** The folder of each application, and the one in which an existing server starts; empty: there is no code to watch. */
 export function watchedFolders({ file, pools }: Pick<Config, "file" | "pools">): readonly string[] {
   const folders = pools.flatMap(({ app, run, workers }) => [
-    ...(run === null ? (isAbsolute(app) ? [dirname(app)] : []) : [placedCommand(run, file)?.folder ?? process.cwd()]),
+    ...(run === null
+      ? isAbsolute(app)
+        ? [dirname(app)]
+        : []
+      : [placedCommand(run, file)?.folder ?? firstFolderOf(run) ?? process.cwd()]),
     ...(workers.module === null ? [] : [dirname(resolve(dirname(file), workers.module))]),
   ]);
   return [...new Set(folders)];
