@@ -414,7 +414,7 @@ test("a pool with a new id does not begin with an old copy of the data of its se
   writeFileSync(nodes.config, text.replace("id: main,", "id: shop,"));
   await until(async () => (await nodes.output("status")).includes("Write the id main back"), { everyMs: 200 });
   const former = (id: string): string => join(nodes.folder, "data", id, "pools", "main");
-  expect(await nodes.output("status")).toContain(`delete ${former("host-a")}`);
+  expect(await nodes.output("status")).toContain(`delete the file ${former("host-a")}/program/holds`);
   writeFileSync(nodes.config, text);
   await until(async () => (await notes().catch((): readonly string[] => [])).includes("of the old pool"));
 });
