@@ -352,7 +352,9 @@ test.each([2, 3])(
     writeFileSync(inData("customers.txt"), "of another server");
     await serve(epoch);
     expect(readFileSync(inData("uploads", "lamp"), "utf8")).toBe("lamp");
-    expect(notices).toEqual([expect.stringMatching(/had other files .* give that a pool with another id$/)]);
+    expect(notices).toEqual([
+      expect.stringMatching(/had other files .* another id and a new folder, and copy them there$/),
+    ]);
   },
 );
 
