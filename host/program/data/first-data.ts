@@ -70,9 +70,10 @@ export class FirstData {
   problem(store: State): string | null {
     if (this.#mayServe || this.#isBegun(store)) return null;
     const { data, pool, pools } = this.#options;
+    // Also while this host may not begin: afterwards it would take the others for silent, and its wait for over.
+    this.#ask();
     const former = formerPool(pools, pool, data);
     if (former !== null) return formerText(data, former, join(pools, former, "program"));
-    this.#ask();
     const problem = this.#judge(this.#look());
     this.#mayServe = problem === null;
     return problem;

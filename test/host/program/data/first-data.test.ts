@@ -92,3 +92,16 @@ test("a host with data does not wait for ever for one that is not there, nor min
   expect(await begin(2)).toEqual([]);
   expect(await begin(60)).toEqual(["host-a", "host-b"]);
 });
+
+test("a host whose note of a former pool is deleted first does not begin beside other data", async () => {
+  const note = (host: string): string => join(root, host, "pools", "former", "program");
+  for (const host of HOSTS) {
+    mkdirSync(note(host), { recursive: true });
+    writeFileSync(join(note(host), "holds"), join(root, host, "data"));
+  }
+  put("host-a", "1438 orders");
+  put("host-c", "none");
+  expect(await begin(120)).toEqual([]);
+  rmSync(join(note("host-c"), "holds"));
+  expect(problemOf("host-c")).toContain("have different data");
+});
