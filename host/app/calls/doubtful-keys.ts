@@ -48,8 +48,9 @@ export class DoubtfulKeys {
     const flaw = flawOf(key, request) ?? this.#otherUse(key, isReplay, use);
     const place = flaw !== null || isReplay ? findPlace() : null;
     if (place === null || this.#places.get(place) === null || this.#places.size >= MAX_PLACES) return;
-    // A job that is tried again, or a write at each start, has one replay.
-    if (flaw === null && request === null && this.#places.get(place) !== key) return void this.#places.set(place, key);
+    // A write at each start has one replay.
+    if (flaw === null && request === null && !use.attempt && this.#places.get(place) !== key)
+      return void this.#places.set(place, key);
     this.#places.set(place, null);
     const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
     if (why === null) return;

@@ -87,7 +87,8 @@ export function findReturnedStatement(name: string, result: unknown): void {
   watch.tell({ place: null, reason: `job ${name} has returned it. Pass it to complete`, kind: "change" });
 }
 
-const judged = new Set<string>();
+const judged = new Set<string | null>();
+let lookups = 0;
 /** Statements whose second run changes something again. */
 const ADDS = /^\s*insert\s+into\b(?![\s\S]*\b(?:on\s+conflict|not\s+exists)\b)|\b(\w+)\s*=\s*\1\s*(?:[+-]|\|\|)/i;
 
@@ -101,11 +102,11 @@ export function findRepeatedStatement(
     .map((one): unknown => (Array.isArray(one) ? one[0] : one))
     .find((one) => typeof one === "string" && ADDS.test(one));
   if (typeof sql !== "string") return;
-  // The line takes some time to find. Keys of one line mostly differ only in their numbers.
-  const shape = `${String(key).replaceAll(/[\w-]*\d[\w-]*/g, "")} ${sql}`;
-  if (judged.has(shape) || judged.size >= MAX_CHECKS) return;
-  judged.add(shape);
+  // The line takes some time to find.
+  if ((lookups += 1) > MAX_CHECKS) return;
   const place = placeOfCall(traceCall(callee), null);
+  if (judged.has(place)) return;
+  judged.add(place);
   const made = key === null || place === null ? "" : sourceOfKey(place);
   if (key !== null && !MAKES_NEW.test(made) && !/(?<![.\w])(?:job\.)?token\b/.test(made)) return;
   const reason = "pass the statement to complete, or give the write a key of the id of the job and a fixed name";

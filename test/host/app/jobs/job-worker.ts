@@ -13,6 +13,7 @@ const effect = (job: string) => ["insert into effect (job) values (?)", job] as 
 // oxlint-disable-next-line import/no-default-export -- a worker is the default export of its module
 export default runJobs({
   random: { run: async ({ id, pool }) => void (await pool.write(crypto.randomUUID(), effect(id))) },
+  counted: { run: async ({ id, pool, token }) => void (await pool.write(`b${token}`, effect(id))) },
   blind: { run: async ({ pool }) => void pool.read("local", "select 1") },
   keyless: { run: async ({ id, pool }) => void (await pool.write(null, ["insert into effect (job) select ?", id])) },
   count: { run: ({ id, complete }: RunningJob) => complete(effect(id)), concurrency: 16 },

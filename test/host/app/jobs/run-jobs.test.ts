@@ -158,6 +158,7 @@ test("a delayed job waits, and data that JSON cannot hold or that is too large i
 test.each([
   ["keyless", "a write in a job has no"],
   ["random", "a write in a job has no"],
+  ["counted", "a write in a job has no"],
   ["blind", "a job did not await a read"],
 ])("the slip of the job %s is named once, with its line", async (name, begin) => {
   const before = errors.length;
