@@ -126,6 +126,15 @@ function mayKeep(holder: Member, address: string, members: readonly Member[]): b
   );
 }
 
+/**
+ * Returns whether a holder without a host lets go although it hears of no successor: the link between the two may be cut.
+ * `hasRival`: another machine has used the address since. Without that sign a better proxy would long have taken it.
+ */
+export function yieldsUnheard(holder: Member, wanted: Member | undefined, hasRival: boolean): boolean {
+  if (holder.fitness.routed || wanted?.fitness.routed !== true) return false;
+  return hasRival || Math.min(holder.routedForMs, wanted.routedForMs) >= READY_MS;
+}
+
 /** Prefers proxies with a host for every pool. */
 function successors(members: readonly Member[], address: string, holder: Member | undefined): readonly Member[] {
   const able = members.filter((member) => member !== holder && mayTake(member, address));

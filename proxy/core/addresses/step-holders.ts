@@ -3,7 +3,15 @@
  * `claims` say which addresses the proxy holds now. Pure.
  */
 import type { NodeId } from "../../../shared/ids.ts";
-import { allowedAlone, evenMove, mayHold, presentHolders, wantedHolders, type Member } from "./choose-holders.ts";
+import {
+  allowedAlone,
+  evenMove,
+  mayHold,
+  presentHolders,
+  wantedHolders,
+  yieldsUnheard,
+  type Member,
+} from "./choose-holders.ts";
 import {
   BEAT_MS,
   DEFEND_MS,
@@ -15,6 +23,7 @@ import {
   PASSING_MS,
   SILENT_MS,
   silentLimitMs,
+  UNROUTED_MS,
   wayToTake,
   type AddressClaim,
   type HolderFitness,
@@ -67,18 +76,20 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   const passing = passingOf(told, claims, nowMs);
   const contested = new Set([...claims.keys()].filter((address) => isContested(members, address, rules)));
   const returns = event.type === "beat" && isSilent(awake, event.from, nowMs);
+  const isWorse = !told.own.routed && members.some(({ fitness }) => fitness.routed);
   // Another proxy may have taken the address over, and its beat is on its way or tells it already: then the claims decide.
   const defends = (address: string): boolean =>
     event.type === "rival" &&
     event.address === address &&
     !contested.has(address) &&
+    !isWorse &&
     // Or this proxy is cut off, and the holder leads its address back.
     !(isAlone && (told.idleMs > 0 || rules.proxies.length > 2)) &&
     nowMs - (told.defendedMs.get(address) ?? Number.NEGATIVE_INFINITY) >= DEFEND_MS;
   const defended = [...claims.keys()].filter((address) => defends(address));
   const isLate = (address: string): boolean =>
     returns ||
-    mayHaveBeenTaken(state, told, rules) ||
+    (!isWorse && mayHaveBeenTaken(state, told, rules)) ||
     defended.includes(address) ||
     !state.claims.has(address) ||
     contested.has(address) !== state.contested.has(address);
@@ -291,6 +302,7 @@ function claimsOf(
   const present = presentHolders(members, addresses);
   const wanted = wantedHolders(members, addresses);
   const move = nowMs - state.layoutMs < EVEN_MS ? null : evenMove(members, addresses);
+  const hearsAll = members.length === rules.proxies.length;
   const claims = new Map<string, number>();
   for (const address of addresses) {
     const own = state.claims.get(address);
@@ -299,7 +311,10 @@ function claimsOf(
       const isDropped =
         (own === 0 && !state.own.able.includes(address)) ||
         (!state.announced.has(address) && isTaken(members, { address, term: own }, self));
-      if (present.get(address)?.id === self && !isDropped) claims.set(address, own);
+      const holder = present.get(address);
+      if (holder?.id !== self || isDropped) continue;
+      const hasRival = state.rivalMs >= state.routedMs - UNROUTED_MS;
+      if (hearsAll || !yieldsUnheard(holder, wanted.get(address), hasRival)) claims.set(address, own);
       continue;
     }
     const takes = wanted.get(address)?.id === self || (move?.address === address && move.to.id === self);

@@ -66,3 +66,19 @@ it.each([
     expect(world.layout()).toEqual([[holder]]);
   },
 );
+
+it.each([
+  [true, 3000],
+  [false, 11_000],
+])("a holder that has lost only the machine of the primary yields to it (hears its rival: %s)", (hears, afterMs) => {
+  const world = settled();
+  const before = world.announcements(FIRST, "10.0.0.100");
+  world.apart = new Set([FIRST, SECOND]);
+  world.change(FIRST, { routed: false, serves: false });
+  world.run(500);
+  if (hears) world.hearRival(FIRST, "10.0.0.100");
+  world.run(afterMs);
+  expect(world.layout()).toEqual([[SECOND]]);
+  world.run(60_000);
+  expect([world.layout(), world.announcements(FIRST, "10.0.0.100")]).toEqual([[[SECOND]], before]);
+});
