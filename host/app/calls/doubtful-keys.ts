@@ -87,7 +87,7 @@ function isQuoted(text: string, place: string): boolean {
   return ['"', "'", "`"].some((quote) => source.includes(`${quote}${text}${quote}`));
 }
 
-export const MAY_BE_RANDOM = /[\da-f]{12}/;
+export const MAY_BE_RANDOM = /[\da-z]{8}/;
 export const MAKES_NEW = /\b(?:randomUUID|randomBytes|Math\.random|Date\.now)\(/;
 
 const LINES_ABOVE = 10;
