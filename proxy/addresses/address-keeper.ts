@@ -28,6 +28,7 @@ import {
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
 import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
+import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers, type AddressMoversOptions } from "./address-movers.ts";
 import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
@@ -351,7 +352,8 @@ export class AddressKeeper {
   #send(): void {
     const { clock, config } = this.#options;
     const unheard = unheardProxies(this.#state, clock.monotonicMs(), this.#rules);
-    this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard }, config().proxies);
+    const witnessed = witnessedBy(this.#state);
+    this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, witnessed }, config().proxies);
   }
 
   #tellMovers(): void {

@@ -24,15 +24,17 @@ const Beat = Type.Object({
   claims: Type.Array(Type.Object({ address: Type.String(), term: Type.Number() })),
   /** Absent from earlier versions. */
   hardware: Type.Optional(Type.Array(Type.String())),
+  witnessed: Type.Optional(Type.Array(Type.String())),
   unheard: Type.Optional(Type.Array(Type.String())),
 });
 
 type Sent = Static<typeof Beat>;
-export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware" | "unheard"> & {
+export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware" | "unheard" | "witnessed"> & {
   readonly shares: readonly Sent["shares"][number][];
   readonly able: readonly string[];
   readonly claims: readonly Sent["claims"][number][];
   readonly hardware?: readonly string[];
+  readonly witnessed?: readonly string[];
   readonly unheard?: readonly string[];
 };
 

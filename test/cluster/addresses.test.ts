@@ -215,6 +215,18 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     expect([setbacks, cluster.machinesWith()]).toEqual([{}, [holder]]);
   });
 
+  it("notice nothing when only the link between their machine and a standby is cut", LONG, async () => {
+    cluster = new AddressCluster();
+    const holder = await startWithHolder(MACHINES, (machine) => cluster.primaryOf("1") === `host-${machine}`);
+    const lost = holder === "1" ? "2" : "1";
+    const before = cluster.log("proxy", lost).length;
+    cluster.cutFromNodes(lost, [holder]);
+    await until(() => !cluster.isReady(lost), { everyMs: 100 });
+    await cluster.written(500);
+    expect(cluster.log("proxy", lost).slice(before)).not.toContain(`proxy-${lost} has the address`);
+    expect([(await cluster.figures("check")).setbacks, cluster.machinesWith()]).toEqual([{}, [holder]]);
+  });
+
   it("notice nothing at the last proxy of three while its host takes over", LONG, async () => {
     cluster = new AddressCluster();
     const holder = await startWithHolder(["2", "3"], (machine) => cluster.primaryOf("2") !== `host-${machine}`);

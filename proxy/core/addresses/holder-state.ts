@@ -83,6 +83,8 @@ export interface HolderReport extends HolderFitness {
   readonly hardware?: readonly string[];
   /** Proxies whose beats it has missed for long. A firewall often blocks only what arrives. */
   readonly unheard?: readonly string[];
+  /** Addresses whose holders it hears, and finds fit. Absent: an older proxy. */
+  readonly witnessed?: readonly string[];
 }
 
 export interface Passing {
@@ -146,6 +148,8 @@ export interface HolderState {
   readonly defendedMs: ReadonlyMap<string, number>;
   /** Machines that still have connections to an address of this proxy, which passes their packets on. */
   readonly passing: ReadonlyMap<string, Passing>;
+  /** When another proxy last said that it hears the holder of each address. */
+  readonly witnessedMs: ReadonlyMap<string, number>;
   /** The highest term heard of each address. */
   readonly terms: ReadonlyMap<string, number>;
   /** Since when this proxy has known each address. */
@@ -179,6 +183,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   rounds: new Map(),
   defendedMs: new Map(),
   passing: new Map(),
+  witnessedMs: new Map(),
   terms: new Map(),
   knownMs: new Map(),
   peers: new Map(),

@@ -35,6 +35,7 @@ import {
   type Prospect,
   type Writer,
 } from "./holder-state.ts";
+import { isWitnessed, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
   | { readonly type: "tick" }
@@ -270,7 +271,8 @@ function withBeat(
   };
   const terms = new Map(state.terms);
   for (const { address, term } of report.claims) terms.set(address, Math.max(term, terms.get(address) ?? 0));
-  return { ...state, terms, peers: new Map(state.peers).set(from, peer) };
+  const witnessedMs = withWitnessed(state, report.witnessed);
+  return { ...state, terms, witnessedMs, peers: new Map(state.peers).set(from, peer) };
 }
 
 /** A longer silence was a fault, and says nothing of how late beats usually are. */
@@ -320,6 +322,7 @@ function claimsOf(
     const takes = wanted.get(address)?.id === self || (move?.address === address && move.to.id === self);
     if (!takes || allowed !== "all" || !mayBegin(state, address, members, nowMs, rules)) continue;
     if (!isSure(state, address, present.get(address), nowMs)) continue;
+    if (!present.has(address) && isWitnessed(state, address)) continue;
     const term = state.terms.get(address) ?? 0;
     const way = term === 0 ? "asking" : wayToTake(state, rules);
     if (way !== "not yet") claims.set(address, way === "asking" ? 0 : term + 1);

@@ -136,8 +136,8 @@ export class AddressCluster {
   }
 
   /** Lets the machine hear no other one, but still its clients, as if the nodes had a network of their own that fails. */
-  cutFromNodes(lost: string): void {
-    const others = [...MACHINES, APART].filter((machine) => machine !== lost).map((one) => this.lan.address(one));
+  cutFromNodes(lost: string, from: readonly string[] = [...MACHINES, APART]): void {
+    const others = from.filter((machine) => machine !== lost).map((one) => this.lan.address(one));
     const rule = `ip saddr { ${others.join(", ")} } ip daddr ${this.lan.address(lost)} drop;`;
     this.lan.run(lost, "nft", `table ip cut { chain input { type filter hook input priority 0; ${rule} }; }`);
   }

@@ -82,3 +82,18 @@ it.each([
   world.run(60_000);
   expect([world.layout(), world.announcements(FIRST, "10.0.0.100")]).toEqual([[[SECOND]], before]);
 });
+
+it.each([1, 2, 3, 4, 5])(
+  "a proxy leaves the address to a holder that a third one hears, until that holder dies (seed %i)",
+  (seed) => {
+    const world = settled(seed);
+    world.apart = new Set([FIRST, SECOND]);
+    world.run(1000);
+    world.loss = 10;
+    world.run(20_000);
+    expect(world.takeovers).toEqual([]);
+    world.kill(FIRST);
+    world.run(1500);
+    expect(world.layout()).toEqual([[SECOND]]);
+  },
+);

@@ -9,6 +9,7 @@ import {
   type HolderState,
 } from "../../../../proxy/core/addresses/holder-state.ts";
 import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../../../../proxy/core/addresses/step-holders.ts";
+import { witnessedBy } from "../../../../proxy/core/addresses/witnesses.ts";
 
 const STEP_MS = 5;
 /** A host writes a probe twice a second, and says that it cannot write when one is two seconds late. */
@@ -198,7 +199,7 @@ export class HolderWorld {
   }
 
   #send(from: NodeId): void {
-    const report = reportOf(this.#of(from).state);
+    const report = { ...reportOf(this.#of(from).state), witnessed: witnessedBy(this.#of(from).state) };
     for (const to of this.ids) {
       if (to === from || this.#random(100) < this.loss) continue;
       this.#beats.push({ atMs: this.nowMs + 1 + this.#random(15), from, to, report });

@@ -1,0 +1,44 @@
+/**
+ * Proxies tell one another of the holders that they hear. So one that has lost only its link to a holder leaves the address
+ * where it is. Pure.
+ */
+import { BEAT_MS, MAX_SILENT_MS, SILENT_MS, type HolderState } from "./holder-state.ts";
+
+/** Short enough that nobody vouches for a dead holder any more when it counts as silent. */
+const FRESH_MS = SILENT_MS - BEAT_MS;
+
+/** Returns the addresses that this proxy has just heard of from holders which serve no worse than itself. */
+export const witnessedBy = ({ peers, own, seenMs }: HolderState): readonly string[] => [
+  ...new Set(
+    [...peers.values()]
+      .filter(
+        ({ heardMs, report }) => seenMs - heardMs <= FRESH_MS && !report.leaving && (report.routed || !own.routed),
+      )
+      .flatMap(({ report }) =>
+        report.claims.map(({ address }) => address).filter((address) => report.able.includes(address)),
+      ),
+  ),
+];
+
+/** Returns whether another proxy still hears a holder of the address. Call it if this one hears none. */
+export function isWitnessed({ peers, witnessedMs, seenMs }: HolderState, address: string): boolean {
+  const lastMs = witnessedMs.get(address);
+  const holders = [...peers.values()].filter(({ report }) => report.claims.some((claim) => claim.address === address));
+  if (lastMs === undefined || holders.some(({ isRefused }) => isRefused)) return false;
+  // Once the link is known to be the cause, a late beat at the witness must not move the address.
+  const isLink = holders.every(({ heardMs }) => lastMs - heardMs > SILENT_MS + BEAT_MS);
+  const isTold = [...peers.values()].some(
+    ({ heardMs, report }) => seenMs - heardMs <= FRESH_MS && report.witnessed?.includes(address),
+  );
+  return isTold || (isLink && holders.length > 0 && seenMs - lastMs <= MAX_SILENT_MS);
+}
+
+export const withWitnessed = (
+  { witnessedMs, knownMs, seenMs }: HolderState,
+  addresses: readonly string[] = [],
+): HolderState["witnessedMs"] =>
+  new Map(
+    [...witnessedMs, ...addresses.map((address) => [address, seenMs] as const)].filter(([address]) =>
+      knownMs.has(address),
+    ),
+  );
