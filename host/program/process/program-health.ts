@@ -27,6 +27,8 @@ const MAX_LETTERS = 1000;
 const MAX_OUTPUT_LETTERS = 600;
 const SECOND_MS = 1000;
 const PRINTED_MS = 100;
+/** The log names so many failed requests a second. */
+const MAX_FAILED = 10;
 /** A failure after a longer time has nothing to do with the one before. */
 const SERIES_MS = 60_000;
 /** A program that went on for so long after an error has probably not ended because of it. */
@@ -66,6 +68,7 @@ export class ProgramHealth {
   #idleWrites: number | null = 0;
   /** How many requests of clients it has answered. */
   answers = 0;
+  readonly #failed: { readonly status: number; readonly line: string; readonly atMs: number }[] = [];
   /** When the log last named a failed request. */
   #toldMs = Number.NEGATIVE_INFINITY;
   readonly failedWrites: FailedWrites;
@@ -236,19 +239,27 @@ export class ProgramHealth {
 
   /** Call it for each answer to a client. */
   heard(status: number, line: string): void {
-    const { clock, log } = this.#options;
+    const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     this.answers += 1;
     this.#unanswered = null;
-    if (status < 500 || nowMs - this.#toldMs < SECOND_MS) return;
-    this.#toldMs = nowMs;
-    const [method, path] = line.split(" ");
+    if (status < 500 || this.#failed.length >= MAX_FAILED) return;
+    if (this.#failed.push({ status, line, atMs: nowMs }) > 1) return;
     // Many programs print the error after their answer.
-    clock.after(PRINTED_MS, () => {
-      const error = this.#errorMs !== null && nowMs - this.#errorMs < SECOND_MS ? this.#error.text : null;
-      const reason = `status ${status}${error === null ? "" : `. The last error of the server: ${error}`}`;
-      log.warn({ method, path, reason }, "a request failed");
-    });
+    clock.after(Math.max(PRINTED_MS, this.#toldMs + SECOND_MS - nowMs), () => this.#tellFailed());
+  }
+
+  /** The output does not say to which request an error belongs, so only a single failure gets the error of its moment. */
+  #tellFailed(): void {
+    const failed = this.#failed.splice(0);
+    this.#toldMs = this.#options.clock.monotonicMs();
+    for (const [line, { status, atMs }] of new Map(failed.map((one) => [one.line, one]))) {
+      const isOwn = failed.length === 1 && this.#errorMs !== null && Math.abs(this.#errorMs - atMs) <= PRINTED_MS;
+      const error = isOwn ? this.#error.text : null;
+      const [method, path] = line.split(" ");
+      const reason = `status ${status}. ${error === null ? "The log of the host has what the server printed" : `The last error of the server: ${error}`}`;
+      this.#options.log.warn({ method, path, reason }, "a request failed");
+    }
   }
 
   /** Notes a good answer to a request that may write: whether the data of the program has changed meanwhile. */

@@ -235,13 +235,18 @@ test("a program that fails each write has a problem, also if it answers reads, u
   expect(health.problem).toBe("the database is locked");
 });
 
-test("the log names a failed request with the error that the program prints after it, once a second", async () => {
+test("the log names a failed request with the error that the program prints after it, unless several have failed", async () => {
   const told: unknown[] = [];
   const log = { ...silent, warn: (fields: unknown) => void told.push(fields) };
   health = new ProgramHealth({ clock, log, failures: new ProgramFailures(clock) });
-  for (const status of [404, 500, 500]) health.heard(status, "POST /orders");
+  for (const status of [404, 500]) health.heard(status, "POST /orders");
   health.onLine("TypeError: no customer");
   await clock.pass(1000);
   const reason = "status 500. The last error of the server: TypeError: no customer";
-  expect(told).toEqual([{ method: "POST", path: "/orders", reason }]);
+  expect(told.splice(0)).toEqual([{ method: "POST", path: "/orders", reason }]);
+  for (const line of ["GET /a", "GET /b", "GET /b"]) health.heard(500, line);
+  health.onLine("TypeError: of one of them");
+  await clock.pass(1000);
+  expect(told).toMatchObject([{ path: "/a" }, { path: "/b" }]);
+  expect(JSON.stringify(told)).not.toContain("TypeError");
 });
