@@ -95,10 +95,12 @@ const WRITTEN_MS = 60;
 /** A server may delete and build its code at each start, which must not start it again for ever. */
 function withOtherContent(changed: (path: string) => void, clock: Clock): (path: string) => void {
   const hashes = new Map<string, string>();
+  const deleted = new Set<string>();
   return (path) =>
     void clock.after(WRITTEN_MS, () => {
       const text = linesIn(path).join("\n");
-      if (text === "" || hashes.get(path) === sha256(text)) return;
+      if (text === "" ? deleted.has(path) : hashes.get(path) === sha256(text)) return;
+      if (text === "") deleted.add(path);
       hashes.set(path, sha256(text));
       changed(path);
     });

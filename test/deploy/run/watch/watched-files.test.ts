@@ -29,7 +29,7 @@ it.each([
   expect(seen[0]).toBe(folder);
 });
 
-it("a server that builds the same code again is not started anew", async () => {
+it("a server that builds the same code again is not started anew, but after a deletion it is", async () => {
   const folder = join(root, "server");
   const [file, built, source] = [join(root, "hotspare.yaml"), join(folder, "built.js"), join(folder, "source.ts")];
   mkdirSync(folder);
@@ -44,4 +44,7 @@ it("a server that builds the same code again is not started anew", async () => {
     await until(() => seen.filter((path) => path === source).length > before);
   }
   expect(seen.filter((path) => path === built)).toHaveLength(1);
+  seen.length = 0;
+  rmSync(source);
+  await until(() => seen.includes(source));
 });
