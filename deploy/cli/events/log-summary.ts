@@ -176,7 +176,9 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
         );
       if (fields["isLate"] === true)
         return mistake(`job ${text(job)} (${text(id)}) had ended when its call of ${text(call)} failed`, fields);
-      const name = `job ${text(job)} (${text(id)}) failed in attempt ${text(attempt)}`;
+      // The field is the token, which counts attempts only for a job without a key.
+      const number = String(id).includes(String(job)) ? "" : ` in attempt ${text(attempt)}`;
+      const name = `job ${text(job)} (${text(id)}) failed${number}`;
       return mistake(typeof call === "string" ? `${name}, an \`await\` is missing before ${text(call)}` : name, fields);
     },
     "a job ended the process of its worker": (fields) =>

@@ -55,7 +55,7 @@ export class DoubtfulKeys {
     const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
     if (why === null) return;
     const own = use.attempt
-      ? "another key for each write, made of the id of the job and a name"
+      ? "the statement to complete, or another key for each write"
       : "null, or a key for each write";
     const instead = request === null ? own : "the request, and a name after it";
     this.#tell({ place, reason: `the key "${key}" ${why}, and a write with a used key does nothing. Pass ${instead}` });

@@ -109,7 +109,7 @@ export function findRepeatedStatement(
   judged.add(place);
   const made = key === null || place === null ? "" : sourceOfKey(place);
   if (key !== null && !MAKES_NEW.test(made) && !/(?<![.\w])(?:job\.)?token\b/.test(made)) return;
-  const reason = "pass the statement to complete, or give the write a key of the id of the job and a fixed name";
+  const reason = "pass the statement to complete, which takes effect once";
   tellOnce({ place, reason, kind: "repeated" });
 }
 

@@ -314,7 +314,7 @@ export class JobRunner {
 function printFailure({ name, id, token }: ClaimedJob, error: unknown, culprit: Culprit): void {
   tellJobFailure({ id, name, token, error: failureText(error).slice(0, MAX_ERROR_LETTERS), ...culprit });
   process.stderr.write(
-    `job ${name} (${id}) failed ${culprit.isLate ? "after" : "in"} attempt ${token}: ${failureStack(error)}\n`,
+    `job ${name} (${id}) failed ${culprit.isLate ? "after" : "in"} the attempt with token ${token}: ${failureStack(error)}\n`,
   );
 }
 

@@ -309,3 +309,15 @@ test("the summary of a log dates a large commit that a new proxy logs again", ()
   expect(textAt(1e12 + 100)).toMatch(/\(LSN 44\)$/);
   expect(textAt(1e12 + 60_000)).toMatch(/\(LSN 44\); that was at 2001-09-0/);
 });
+
+test("the token of a job with a key is not shown as its attempt", () => {
+  const fields = {
+    level: 50,
+    msg: "a job of the application failed",
+    job: "mail",
+    id: "mail ann",
+    attempt: 21,
+    reason: "x",
+  };
+  expect(summarizeLine(JSON.stringify(fields), "host-a")?.text).toBe("job mail (mail ann) failed: x");
+});
