@@ -140,8 +140,11 @@ export class JobRun {
           const result: unknown = await run(job);
           findDroppedJobs(currentJob());
           if (this.#end === null) findReturnedStatement(name, result);
-        } finally {
           this.calls.findUnawaited();
+        } catch (error) {
+          // A promise in place of rows gives such an error. After another one the `await` may just not have been reached.
+          if (error instanceof TypeError && error.cause === undefined) this.calls.findUnawaited();
+          throw error;
         }
       };
       await Promise.race([runAsJob(this.claim, work), stopped]);
