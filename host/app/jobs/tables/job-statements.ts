@@ -313,11 +313,12 @@ export const freeAtStart = (name: WorkerName, isShared: boolean, lastEnd: LastEn
 /** Larger data of a job is read when the job begins. */
 const SMALL_LETTERS = 16_384;
 
-/** Finds jobs that this worker has, without those that it knows. */
+/** Finds jobs that this worker has, without those that it knows, in the order in which they must begin. */
 export const heldBy = (worker: string, known: Iterable<string>): Query => [
   `select id, name, token, iif(length(data) <= ${SMALL_LETTERS}, data, null) as data,
      exists (select 1 from job_steps where job = jobs.id) as has_steps
-   from jobs where state = 'running' and worker = ? and id not in (select value from json_each(?)) limit ${MAX_CLAIMS}`,
+   from jobs where state = 'running' and worker = ? and id not in (select value from json_each(?))
+   order by priority desc, due_ms, id limit ${MAX_CLAIMS}`,
   worker,
   JSON.stringify([...known]),
 ];
