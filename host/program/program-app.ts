@@ -143,7 +143,7 @@ class ProgramAnswers {
 
   /** Passes each piece of the answer on as soon as what the program has written before is published. */
   async #read(
-    { port, gate, ready, scanTouched, ends }: RunningProgram,
+    { port, gate, ready, scanTouched, ends, health }: RunningProgram,
     { request, body: sent }: Received,
     reply: FastifyReply,
   ): Promise<unknown> {
@@ -164,7 +164,10 @@ class ProgramAnswers {
         },
       ),
     );
-    if (begun === null) return sendWhole(reply, brokenOff(0));
+    if (begun === null) {
+      health.heard(502, lineOf(request.raw));
+      return sendWhole(reply, brokenOff(0));
+    }
     const { response } = begun;
     let { body } = begun;
     const status = response.statusCode ?? 502;

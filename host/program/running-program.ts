@@ -13,7 +13,7 @@ export interface RunningProgram extends FolderScanner {
   readonly gate: AnswerGate<StoredAnswer>;
   /** Whether the program ends. A broken connection may be the first sign of that, or the `answer` of a web server in front, so pass each one. */
   readonly ends: (answer?: { readonly status: number; readonly line: string }) => Promise<boolean>;
-  readonly health: Pick<ProgramHealth, "noted" | "failedWrites">;
+  readonly health: Pick<ProgramHealth, "heard" | "noted" | "failedWrites">;
   readonly misplaced: Pick<MisplacedData, "begins" | "find">;
   /** Requests that are under way. */
   readonly requests: Set<Promise<unknown>>;
