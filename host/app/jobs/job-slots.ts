@@ -104,6 +104,11 @@ export class JobSlots<Claimed extends { readonly name: string }> {
     return stale;
   }
 
+  /** Returns all claimed jobs that have not begun, and forgets them. */
+  takeQueued(): readonly Claimed[] {
+    return this.#queue.splice(0);
+  }
+
   /** Returns the claimed jobs that may run now, and counts them as running. */
   take(): readonly Claimed[] {
     const waiting = this.#queue;

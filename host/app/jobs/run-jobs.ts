@@ -185,7 +185,12 @@ export class JobRunner {
       sql.lostOf([...this.#runs].map(({ claim }) => claim)),
       sql.outlook(Object.keys(this.#jobs), worker),
     );
-    for (const run of this.#runs) if (!run.isEnding && lost.some(({ id }) => id === run.claim.id)) run.stop(LOST);
+    const stopped = [...this.#runs].filter((run) => !run.isEnding && lost.some(({ id }) => id === run.claim.id));
+    for (const run of stopped) run.stop(LOST);
+    // Jobs that it has claimed ahead may be cancelled, too. The next look finds the others again.
+    const doubted = stopped.length > 0 ? this.#slots.takeQueued() : [];
+    for (const { id } of doubted) this.#held.delete(id);
+    if (doubted.length > 0) this.#news.tell();
     for (const { id } of held) this.#held.add(String(id));
     this.#slots.add(held.map(heldJob), this.#claimMs);
     this.#begin();

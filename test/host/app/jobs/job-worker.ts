@@ -14,6 +14,15 @@ const effect = (job: string) => ["insert into effect (job) values (?)", job] as 
 export default runJobs({
   random: { run: async ({ id, pool }) => void (await pool.write(crypto.randomUUID(), effect(id))) },
   counted: { run: async ({ id, pool, token }) => void (await pool.write(`b${token}`, effect(id))) },
+  /** Short at first, so that the worker claims ahead. */
+  slowing: {
+    run: async ({ id, data, pool, signal }) => {
+      if (data !== "slow") return;
+      await pool.write(id, effect(id));
+      await sleep(600_000, null, { signal });
+    },
+    concurrency: 1,
+  },
   blind: { run: async ({ pool }) => void pool.read("local", "select 1") },
   keyless: { run: async ({ id, pool }) => void (await pool.write(null, ["insert into effect (job) select ?", id])) },
   count: { run: ({ id, complete }: RunningJob) => complete(effect(id)), concurrency: 16 },

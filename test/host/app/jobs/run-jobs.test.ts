@@ -168,3 +168,15 @@ test.each([
   await until(() => named().length > 0);
   expect(named()).toMatchObject([{ place: expect.stringMatching(/job-worker\.ts:\d+/) as unknown }]);
 });
+
+test("jobs that a worker has claimed ahead do not begin when they are cancelled with the running one", async () => {
+  await add("slowing", { count: 30 });
+  await ended();
+  await add("slowing", { count: 4, data: "slow" });
+  await until(async () => (await effects()).length === 1);
+  // A worker gives such jobs back after a while, so those that wait go, too.
+  await ask("jobs", { method: "DELETE" });
+  await add("slowing");
+  await ended();
+  expect(await effects()).toEqual([]);
+});
