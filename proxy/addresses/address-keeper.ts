@@ -363,6 +363,7 @@ export class AddressKeeper {
       const machine = passing.get(address)?.machine ?? null;
       return { ip, on, move, mode: this.#modeOf(address), round: rounds.get(address) ?? 0, machine };
     });
+    this.#movers?.disinherit(this.#holders.keys());
     this.#movers?.tell(wanted);
   }
 

@@ -54,6 +54,11 @@ export class AddressMovers {
     this.#commands.tell(wanted.filter(({ on }) => on === null));
   }
 
+  /** These have a holder. The machine may only have had them for the last connections of the process before. */
+  disinherit(addresses: Iterable<string>): void {
+    for (const address of addresses) this.#inherited.delete(address);
+  }
+
   /** `isReplaced`: the next process of this proxy gets the addresses that no other proxy has taken. */
   close(isReplaced = false): void {
     this.#helper?.close(this.#helped.filter(({ mode }) => isReplaced && mode === "share"));
