@@ -43,6 +43,8 @@ export interface AddressHelperOptions {
 
 /** Without an answer for so long the helper counts as gone: a supervisor restarts it sooner. */
 const GONE_MS = 1000;
+/** A longer time between two messages is a pause of this proxy, in which the helper had nothing to answer. */
+const MAX_GAP_MS = 100;
 const RETRY_MS = 100;
 const MAX_ANSWER = 16_384;
 
@@ -51,7 +53,9 @@ export class AddressHelper {
   #socket: Socket | null = null;
   #read = "";
   #states: ReadonlyMap<string, string> = new Map();
-  #answeredMs = Number.NEGATIVE_INFINITY;
+  /** For how long this proxy has asked without an answer, until `#countedMs`. */
+  #silentMs = Number.POSITIVE_INFINITY;
+  #countedMs = 0;
   #number = 0;
   #retry: Cancel = () => undefined;
   #closed = false;
@@ -64,7 +68,7 @@ export class AddressHelper {
 
   /** Returns what the helper last said of each address, without netmask; `null`: it does not answer. */
   states(): ReadonlyMap<string, string> | null {
-    return this.#options.clock.monotonicMs() - this.#answeredMs < GONE_MS ? this.#states : null;
+    return this.#silentMs < GONE_MS ? this.#states : null;
   }
 
   /** Whether a helper of version 0.1.0 answers. It leaves the clients of an address that has moved without a reset. */
@@ -73,6 +77,9 @@ export class AddressHelper {
   }
 
   tell(wanted: readonly WantedAddress[]): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#silentMs += Math.min(MAX_GAP_MS, nowMs - this.#countedMs);
+    this.#countedMs = nowMs;
     this.#number += 1;
     // A helper that reads nothing gets no more: it would read old wishes later.
     if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted));
@@ -106,7 +113,7 @@ export class AddressHelper {
     this.#isOld = /^\d+ /.test(last);
     const items = last.slice(last.indexOf(" ") + 1).split(";");
     this.#states = new Map(items.map((item) => [item.split(" ", 1)[0] ?? "", item.slice(item.indexOf(" ") + 1)]));
-    this.#answeredMs = this.#options.clock.monotonicMs();
+    [this.#silentMs, this.#countedMs] = [0, this.#options.clock.monotonicMs()];
     this.#options.onAnswer();
   }
 }
