@@ -2,9 +2,10 @@
 import type { OwnedAddress } from "../../shared/config/floating-addresses.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
+import type { Member } from "../core/addresses/choose-holders.ts";
 import type { HolderRules, HolderState } from "../core/addresses/holder-state.ts";
 import { missedBeats, unableFor } from "../core/addresses/explain-holders.ts";
-import { isCutOff, proxyAt } from "../core/addresses/step-holders.ts";
+import { isCutOff, membersOf, proxyAt } from "../core/addresses/step-holders.ts";
 import type { AddressStatus as ToldAddress } from "./status-view.ts";
 
 /** Proxies of this version say whether there is a rival. */
@@ -31,8 +32,13 @@ export function addressStatuses(
     const told = isAnswer ? null : (unheardHolder(states.get(address), state) ?? problemOf(states, address, on));
     const problem = told === null && isAlone ? problemOf(new Map([[address, "alone"]]), address, on) : told;
     // A machine that finishes connections hears the next holder.
-    const rival = holder === rules.self ? rivalOf(states.get(address)) : null;
-    const rivalProxy = rival === null ? null : proxyAt(state, rival);
+    const met = holder === rules.self ? rivalOf(states.get(address)) : null;
+    const metProxy = met === null ? null : proxyAt(state, met);
+    // The helper remembers a rival for some seconds. A proxy says sooner that it has given the address up.
+    const hasYielded = ({ id, fitness, claims }: Member): boolean =>
+      id === metProxy && fitness.able.includes(address) && !claims.has(address);
+    const isOver = metProxy !== null && membersOf(state, nowMs, rules).some(hasYielded);
+    const [rival, rivalProxy] = isOver ? [null, null] : [met, metProxy];
     const [unable, unheard] = [unableFor(state, address, nowMs, rules), missedBeats(state, nowMs, rules)];
     const others = { ...(unable.length > 0 && { unable }), ...(unheard.length > 0 && { unheard }) };
     return { ip, on, pool, holder, problem, rival, ...(rivalProxy !== null && { rivalProxy }), ...others };
