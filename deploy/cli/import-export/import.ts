@@ -260,7 +260,7 @@ const TIME_ANEW =
   "Log time begins with 0 in this pool. Values of commit.logTimeMs that rows have from another pool lie in its future: correct or delete them";
 
 function tell(
-  { tables, absent, records }: PreparedImport,
+  { tables, absent, records, warnings }: PreparedImport,
   published: PublishedImport | null,
   { place, options, context }: { place: Place; options: ImportOptions; context: CommandContext },
 ): void {
@@ -268,7 +268,7 @@ function tell(
   if (tables.some(({ name, rows }) => name === "file_contents" && rows > 0)) context.warn(WITHOUT_FILES);
   const names = tables.map(({ name }) => name);
   if (!options.json)
-    for (const warning of [...voidEntries(place.app.schema, names), ...restartedValues(place.app)])
+    for (const warning of [...warnings, ...voidEntries(place.app.schema, names), ...restartedValues(place.app)])
       context.warn(warning);
   const counted = tables.map(({ name, rows, hash }) => ({ name, rows, hash }));
   if (options.json) {

@@ -71,6 +71,37 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
   return { tables, absent: own.filter((name) => !wanted.some((other) => same(other, name))), derived };
 }
 
+/** Returns a warning for each unique key and trigger that these tables have in the file, and not in the application. */
+export function lostRules({ database }: SourceFile, state: DatabaseSync, tables: readonly string[]): readonly string[] {
+  return tables.flatMap((table) => {
+    const [ownKeys, ownTriggers] = [uniqueKeysOf(state, table), triggersOf(state, table)];
+    const isKept = (key: readonly string[]): boolean => ownKeys.some((own) => own.every((name) => key.includes(name)));
+    const keys = uniqueKeysOf(database, table).filter((key) => !isKept(key));
+    const triggers = triggersOf(database, table).filter((name) => !ownTriggers.some((own) => same(own, name)));
+    return [...keys.map((key) => `unique key (${key.join(", ")})`), ...triggers.map((name) => `trigger ${name}`)].map(
+      (rule) =>
+        `Table ${table} of the file has the ${rule}, and the application lacks it. If new rows need it, add it as a new schema entry`,
+    );
+  });
+}
+
+/** The primary key is one of them, but may have no index. */
+const uniqueKeysOf = (db: DatabaseSync, table: string): readonly (readonly string[])[] =>
+  db
+    .prepare(
+      `select json_group_array(lower(coalesce(c.name, 'an expression'))) as names
+       from pragma_index_list(:table) i, pragma_index_info(i.name) c where i."unique" and i.origin <> 'pk' group by i.name
+       union select json_group_array(lower(name)) from pragma_table_info(:table) where pk > 0 having count(*) > 0`,
+    )
+    .all({ table })
+    .map(({ names }) => JSON.parse(String(names)) as readonly string[]);
+
+const triggersOf = (db: DatabaseSync, table: string): readonly string[] =>
+  db
+    .prepare("select name from main.sqlite_schema where type = 'trigger' and tbl_name = ? collate nocase")
+    .all(table)
+    .map(({ name }) => String(name));
+
 /** Whether the table numbers its rows beside its own columns. */
 export function hasHiddenRowid({ database }: SourceFile, table: string): boolean {
   const { wr = 1 } = database.prepare("select wr from pragma_table_list(?) where schema = 'main'").get(table) ?? {};

@@ -28,7 +28,7 @@ import { copyCounters } from "./copy-counters.ts";
 import { countDerived, digestTexts } from "./count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
-import { matchTables, type MatchedTable } from "./match-tables.ts";
+import { lostRules, matchTables, type MatchedTable } from "./match-tables.ts";
 import type { SourceFile } from "./source-file.ts";
 import { withoutDerived } from "../../../host/store/changes/without-derived.ts";
 
@@ -59,6 +59,8 @@ export interface PreparedImport {
   readonly content: Sha256;
   readonly tables: readonly ImportedTable[];
   readonly absent: readonly string[];
+  /** On rules of the file that the application lacks. */
+  readonly warnings: readonly string[];
   /** The highest LSN in the rows, as reported by the application; 0: it stores none. */
   readonly newestLsn: number;
   /** Why a pool with the first record format cannot have this schema; `null`: it can. */
@@ -134,7 +136,11 @@ class Rehearsal {
     const content = this.#content.digest("hex") as Sha256;
     return {
       content,
-
+      warnings: lostRules(
+        source,
+        this.#state.database,
+        tables.map(({ name }) => name),
+      ),
       tables: imported,
       absent,
       newestLsn,

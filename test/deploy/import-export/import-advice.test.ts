@@ -167,3 +167,17 @@ it("import says that LSNs and log time begin anew if the application uses them",
   writeFileSync(pool.path("app.mjs"), `${schema} export default (app, { pool }) => void ${route};`);
   expect((await importFile("source.db", "--without", "f")).err).toMatch(/export newestLsn.*Log time begins with 0/s);
 });
+
+it("import names the unique keys and triggers that the application lacks, and no others", async () => {
+  const table = "create table users (id integer primary key, mail text, nick text)";
+  const trigger = "create trigger guard before delete on users begin select raise(abort, 'no'); end";
+  const indexes = "create unique index a on users (mail); create unique index b on users (nick)";
+  makeFile(pool.path("users.db"), `${table}; ${indexes}; ${trigger}`);
+  makeApp(pool.path("app.mjs"), [{ id: "users", sql: table.replace("nick text", "Nick text unique") }]);
+  const { code, err } = await importFile("users.db");
+  expect(code).toBe(0);
+  expect(err.split("\n")).toEqual([
+    expect.stringContaining("unique key (mail)"),
+    expect.stringContaining("trigger guard"),
+  ]);
+});
