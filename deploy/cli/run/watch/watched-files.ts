@@ -98,12 +98,28 @@ function withOtherContent(changed: (path: string) => void, clock: Clock): (path:
   const deleted = new Set<string>();
   return (path) =>
     void clock.after(WRITTEN_MS, () => {
-      const text = linesIn(path).join("\n");
+      const text = withoutTimeStamps(linesIn(path).join("\n"), clock.wallMs());
       if (text === "" ? deleted.has(path) : hashes.get(path) === sha256(text)) return;
       if (text === "") deleted.add(path);
       hashes.set(path, sha256(text));
       changed(path);
     });
+}
+
+/** A build writes its files within this time. */
+const BUILD_S = 60;
+
+/** Masks the present time, as a number since 1970 or a time of day. A person does not type that. */
+function withoutTimeStamps(text: string, nowMs: number): string {
+  const moments = Array.from({ length: BUILD_S }, (_, ago) => new Date(nowMs - ago * 1000));
+  const stamps = new Set(
+    moments.flatMap((at) => [
+      String(at.getTime()).slice(0, 10),
+      at.toISOString().slice(11, 19),
+      at.toTimeString().slice(0, 8),
+    ]),
+  );
+  return text.replaceAll(/(\d{10}|\d\d:\d\d:\d\d)[.\d]*/g, (all, stamp: string) => (stamps.has(stamp) ? "now" : all));
 }
 
 const LOOK_MS = 200;

@@ -39,7 +39,7 @@ it("a server that builds the same code again is not started anew, but after a de
   onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
   for (const text of ["one", "two", "three"]) {
     const before = seen.filter((path) => path === source).length;
-    writeFileSync(built, "the same");
+    writeFileSync(built, `the same, built at ${Date.now()} or ${new Date().toISOString()}`);
     writeFileSync(source, text);
     await until(() => seen.filter((path) => path === source).length > before);
   }
