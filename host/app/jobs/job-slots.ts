@@ -37,6 +37,10 @@ export class JobSlots<Claimed extends { readonly name: string }> {
     return this.#running.size === 0 && this.#ending.size === 0;
   }
 
+  get hasQueued(): boolean {
+    return this.#queue.length > 0;
+  }
+
   /** Names of which it may claim some now. */
   names(nowMs: number): readonly string[] {
     return Object.keys(this.#jobs).filter((name) => this.free(name, nowMs) > 0);
@@ -101,6 +105,8 @@ export class JobSlots<Claimed extends { readonly name: string }> {
     const stale = this.#queue.filter((job) => this.#seen.has(job));
     this.#queue = this.#queue.filter((job) => !this.#seen.has(job));
     this.#seen = new Set(this.#queue);
+    // Otherwise it would claim them again at once.
+    for (const { name } of stale) this.#tookMs.delete(name);
     return stale;
   }
 

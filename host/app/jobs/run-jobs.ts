@@ -31,7 +31,9 @@ const LOOK_MS = 60_000;
 /** Time for jobs to end when the worker must stop. */
 const LAST_MS = 3500;
 const LEAVE_MS = 500;
-const BEAT_MS = 1000;
+/** Jobs that were claimed ahead are given back after this time, or after that of so many claims if these are slow. */
+const AHEAD_MS = 250;
+const AHEAD_CLAIMS = 4;
 const WATCHED: ReadonlySet<string> = new Set(["jobs", "job_limits"]);
 const PAUSE_MS = 200;
 
@@ -148,7 +150,7 @@ export class JobRunner {
 
   /** Gives back what it has claimed ahead and cannot begin soon. */
   async #dropStale(): Promise<void> {
-    this.#staleAtMs = this.#options.clock.monotonicMs() + BEAT_MS;
+    this.#staleAtMs = this.#options.clock.monotonicMs() + Math.max(AHEAD_MS, AHEAD_CLAIMS * this.#claimMs);
     const stale = this.#slots.takeStale();
     for (const { id } of stale) this.#held.delete(id);
     if (stale.length > 0) await this.#options.pool.write(null, sql.giveBack(this.#holder.worker, this.#held));
@@ -195,7 +197,8 @@ export class JobRunner {
     this.#slots.add(held.map(heldJob), this.#claimMs);
     this.#begin();
     if (this.#options.clock.monotonicMs() >= this.#staleAtMs) await this.#dropStale();
-    return await this.#claim(seen as unknown as sql.Outlook);
+    const restMs = await this.#claim(seen as unknown as sql.Outlook);
+    return this.#slots.hasQueued ? Math.min(restMs, this.#staleAtMs - this.#options.clock.monotonicMs()) : restMs;
   }
 
   async #claim({ waiting, suspect, crashes }: sql.Outlook): Promise<number> {
