@@ -28,7 +28,8 @@ export function misplacedRule(route: RouteOptions): string | null {
   const isWrong =
     typeof rules !== "object" ||
     Object.entries(rules ?? {}).some(([name, value]) => name !== "once" || typeof (value ?? false) !== "boolean");
-  return isWrong || "once" in config || "once" in route || "hotspare" in route
+  const isMisspelt = Object.keys(config).some((name) => name !== "hotspare" && /^hot[-_]?spare$/i.test(name));
+  return isWrong || isMisspelt || "once" in config || "once" in route || "hotspare" in route
     ? `${String(method)} ${url} may run twice. Write { config: { hotspare: { once: true } } }`
     : null;
 }

@@ -16,6 +16,7 @@ import {
   SLIP_FAILED,
   SLIP_INSIDE,
   SLIP_UNUSED,
+  STEP_RENAMED,
   SLIP_WAITED,
   VALUES_MISSING,
   WRITE_KEYLESS,
@@ -214,6 +215,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [JOB_KEYLESS]: (fields) => mistake("each attempt of a job may repeat the write", fields),
+    [STEP_RENAMED]: (fields) => mistake("each attempt of a job repeats the step", fields),
     [JOB_UNAWAITED]: (fields) => mistake("a job did not await pool.read", fields),
     [WRITE_KEYLESS]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover may repeat the write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),

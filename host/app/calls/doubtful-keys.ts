@@ -92,12 +92,13 @@ export const MAKES_NEW = /\b(?:randomUUID|randomBytes|Math\.random|Date\.now)\(/
 
 const LINES_ABOVE = 10;
 
-/** Returns the source of the key or name of the write at the place, and that of the constants just above it that it uses. */
-export function sourceOfKey(place: string, argument: "key" | "name" = "key"): string {
+/** Returns the source of the key or name of the write or step at the place, and that of the constants just above it that it uses. */
+export function sourceOfKey(place: string, argument: "key" | "name" | "step" = "key"): string {
   const line = Number(/:(\d+):\d+$/.exec(place)?.[1]);
   const lines = sourceAt(place).split("\n");
-  const [, key = "", name = ""] = /\.write\(([^,]*),([^,]*)/.exec(lines.slice(line - 1, line + 2).join(" ")) ?? [];
-  const text = argument === "key" ? key : name;
+  const call = argument === "step" ? /\bstep\(([^,]*)/ : /\.write\(([^,]*),([^,]*)/;
+  const [, key = "", name = ""] = call.exec(lines.slice(line - 1, line + 2).join(" ")) ?? [];
+  const text = argument === "name" ? name : key;
   const words = new Set(text.match(/(?<![.\w])\w+/g));
   const constants = [
     ...lines

@@ -10,8 +10,8 @@ export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
   readonly reason: string;
-  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. */
-  readonly kind?: "change" | "repeated" | "unawaited";
+  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`: its name changes. */
+  readonly kind?: "change" | "repeated" | "unawaited" | "step";
 }
 
 interface Watch {
@@ -102,16 +102,32 @@ export function findRepeatedStatement(
     .map((one): unknown => (Array.isArray(one) ? one[0] : one))
     .find((one) => typeof one === "string" && ADDS.test(one));
   if (typeof sql !== "string") return;
-  // The line takes some time to find.
-  if ((lookups += 1) > MAX_CHECKS) return;
-  const place = placeOfCall(traceCall(callee), null);
-  if (judged.has(place)) return;
-  judged.add(place);
-  const made = key === null || place === null ? "" : sourceOfKey(place);
-  if (key !== null && !MAKES_NEW.test(made) && !/(?<![.\w])(?:job\.)?token\b/.test(made)) return;
+  const place = unjudgedPlace(callee);
+  if (place === undefined || (key !== null && (place === null || !differsEachAttempt(sourceOfKey(place))))) return;
   const reason = "pass the statement to complete, which takes effect once";
   tellOnce({ place, reason, kind: "repeated" });
 }
+
+/** Call it for each step. `callee`: the function that the job has called. */
+export function findRepeatedStep(name: string, callee: Maker["callee"]): void {
+  const place = /\d/.test(name) ? unjudgedPlace(callee) : null;
+  if (place && differsEachAttempt(sourceOfKey(place, "step")))
+    tellOnce({ place, reason: "give it the same name in each attempt", kind: "step" });
+}
+
+/** Returns `undefined` if the call was judged before. */
+function unjudgedPlace(callee: Maker["callee"]): string | null | undefined {
+  // The line takes some time to find.
+  if ((lookups += 1) > MAX_CHECKS) return undefined;
+  const place = placeOfCall(traceCall(callee), null);
+  if (judged.has(place)) return undefined;
+  judged.add(place);
+  return place;
+}
+
+/** The word "token" in a text is no value. */
+const differsEachAttempt = (source: string): boolean =>
+  MAKES_NEW.test(source) || /(?:^|[{(+])\s*(?:job\.)?token\b/.test(source);
 
 export function tellOnce(found: DroppedJob): void {
   const watch = shared[KEY];

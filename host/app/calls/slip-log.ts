@@ -22,6 +22,7 @@ export const WRITE_KEYLESS =
   "a write in a request has no key, and takes effect twice if a proxy sends the request again";
 export const JOB_KEYLESS = "a write in a job has no key, and may take effect in each attempt";
 export const JOB_UNAWAITED = "a job did not await a read, and ended without its result";
+export const STEP_RENAMED = "a step of a job has another name in each attempt, and runs again";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */

@@ -6,7 +6,7 @@ import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { currentJob, runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
-import { findDroppedJobs, findReturnedStatement } from "../calls/dropped-jobs.ts";
+import { findDroppedJobs, findRepeatedStep, findReturnedStatement } from "../calls/dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -126,7 +126,10 @@ export class JobRun {
       get signal() {
         return signalNow();
       },
-      step: (title, work) => this.calls.track("step", job.step, () => this.#step(title, work)),
+      step: (title, work) => {
+        findRepeatedStep(title, job.step);
+        return this.calls.track("step", job.step, () => this.#step(title, work));
+      },
       complete: (...statements) => {
         const complete = (): Promise<void> => this.#complete(statements, job.complete);
         // Only a wrong call needs an `await`: this attempt awaits its end.

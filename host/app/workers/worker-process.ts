@@ -172,7 +172,9 @@ const NOTICE = new MessageSchema(
       type: Type.Literal("dropped"),
       place: textOrNull,
       reason: Type.String(),
-      kind: Type.Optional(Type.Union([Type.Literal("change"), Type.Literal("repeated"), Type.Literal("unawaited")])),
+      kind: Type.Optional(
+        Type.Union([Type.Literal("change"), Type.Literal("repeated"), Type.Literal("unawaited"), Type.Literal("step")]),
+      ),
     }),
   ]),
 );

@@ -14,6 +14,7 @@ import {
   JOB_KEYLESS,
   JOB_UNAWAITED,
   KEY_DOUBTFUL,
+  STEP_RENAMED,
   VALUES_MISSING,
 } from "../calls/slip-log.ts";
 import { lostOf } from "../jobs/tables/job-statements.ts";
@@ -41,7 +42,7 @@ export interface AppWorkerSlotOptions {
 /** Maximum time that a worker may take to stop. */
 const STOP_MS = 5000;
 
-const SLIPS = { change: CHANGE_DROPPED, repeated: JOB_KEYLESS, unawaited: JOB_UNAWAITED };
+const SLIPS = { change: CHANGE_DROPPED, repeated: JOB_KEYLESS, unawaited: JOB_UNAWAITED, step: STEP_RENAMED };
 
 const nothing = (): void => undefined;
 

@@ -99,6 +99,7 @@ it.each<[object, number]>([
   [{ config: { once: true } }, 1],
   [{ hotspare: { once: true } }, 1],
   [{ config: { hotspare: { onse: true } } }, 1],
+  [{ config: { hotSpare: { once: true } } }, 1],
   [{ config: { hotspare: { once: true } } }, 0],
 ])("a route with the options %j gets %i warning", async (options, count) => {
   const before = lines.length;

@@ -23,6 +23,7 @@ export default runJobs({
     },
     concurrency: 1,
   },
+  stamped: { run: async ({ step }) => void (await step(`charge ${Date.now()}`, () => 1)) },
   blind: { run: async ({ pool }) => void pool.read("local", "select 1") },
   keyless: { run: async ({ id, pool }) => void (await pool.write(null, ["insert into effect (job) select ?", id])) },
   count: { run: ({ id, complete }: RunningJob) => complete(effect(id)), concurrency: 16 },

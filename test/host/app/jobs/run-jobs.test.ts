@@ -159,6 +159,7 @@ test.each([
   ["keyless", "a write in a job has no"],
   ["random", "a write in a job has no"],
   ["counted", "a write in a job has no"],
+  ["stamped", "a step of a job has another name"],
   ["blind", "a job did not await a read"],
 ])("the slip of the job %s is named once, with its line", async (name, begin) => {
   const before = errors.length;
@@ -179,4 +180,15 @@ test("jobs that a worker has claimed ahead do not begin when they are cancelled 
   await add("slowing");
   await ended();
   expect(await effects()).toEqual([]);
+});
+
+test("jobs that were claimed ahead wait again behind a slow one, although nothing else happens", async () => {
+  await add("slowing", { count: 30 });
+  await ended();
+  await add("slowing", { count: 4, data: "slow" });
+  await until(async () => (await effects()).length === 1);
+  const count = async (wanted: string): Promise<number> =>
+    (await jobs()).filter(({ state }) => state === wanted).length;
+  await until(async () => (await count("waiting")) === 3);
+  expect(await count("running")).toBe(1);
 });
