@@ -14,11 +14,12 @@ export function batchError(outcome: BatchFailure): HotspareError {
 }
 
 /**
- * Makes a missing share a temporary error: a share that is unmounted under a running host usually comes back, so
- * clients may try again.
+ * Makes a missing share or a revoked key a temporary error. A vault in which a host has served usually comes back, or
+ * another host can still write there, so clients may try again.
  */
 export function asTemporary(error: HotspareError): HotspareError {
-  if (error.code !== "HS_VAULT_MISSING") return error;
-  const details = { ...error.details, action: "write to", reason: "it is not mounted" };
+  if (error.code !== "HS_VAULT_MISSING" && error.code !== "HS_VAULT_UNSUITABLE") return error;
+  const reason = error.code === "HS_VAULT_MISSING" ? "it is not mounted" : String(error.details["reason"]);
+  const details = { ...error.details, action: "write to", reason };
   return new HotspareError("HS_VAULT_UNWRITABLE", details, { cause: error });
 }

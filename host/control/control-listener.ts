@@ -35,6 +35,8 @@ export interface ControlListenerOptions {
   readonly onRefused: (refusal: MessageRefused) => void;
   /** Called when another node knows a revision that this host has not read. */
   readonly onRevision: () => void;
+  /** Called when the vault refuses the writes of another host. */
+  readonly onVaultDoubted: () => void;
   readonly invitations: InvitationRegistry;
 }
 
@@ -124,7 +126,7 @@ function handlers(options: ControlListenerOptions): Required<Omit<MessageHandler
   const { state, main, metrics, clock, onRevision, invitations } = options;
   return {
     heartbeat: async (
-      { bootId, originMs, clock: deviation = null, revision, poolsVersion, isUnreached },
+      { bootId, originMs, clock: deviation = null, revision, poolsVersion, isUnreached, doubtsVault },
       from,
       receivedMs,
     ) => {
@@ -135,6 +137,7 @@ function handlers(options: ControlListenerOptions): Required<Omit<MessageHandler
         metrics.recordPeer(from, clock.monotonicMs());
       }
       if (state.isBehind(revision)) onRevision();
+      if (doubtsVault) options.onVaultDoubted();
       const decisions = state.decisionsFor(revision);
       const { report, changes } = state.reportSince(poolsVersion, clock.monotonicMs());
       return {

@@ -98,6 +98,8 @@ export type ToMain =
   | { readonly type: "quarantine"; readonly reason: string | null }
   /** Another node knows a newer revision than this host has read. */
   | { readonly type: "revision" }
+  /** The vault refuses the writes of another host. */
+  | { readonly type: "vault-doubted" }
   /** An invited machine received the configuration and the secret. */
   | { readonly type: "welcomed"; readonly node: NodeId }
   | ThreadRequest<MainThreadCall>
@@ -124,4 +126,4 @@ export type ToThread =
 
 /** Result of the host's write probe of the vault. */
 export type VaultProbe = Pick<ProbeReport, "ok" | "ageMs" | "latencyMs"> &
-  Partial<Pick<ProbeReport, "reason" | "readable" | "untried">>;
+  Partial<Pick<ProbeReport, "reason" | "readable" | "untried" | "assumedMs">>;

@@ -57,6 +57,7 @@ const listener = controlListener({
   clock,
   onRefused: (refusal) => notices.add(refusal),
   onRevision: () => post({ type: "revision" }),
+  onVaultDoubted: () => post({ type: "vault-doubted" }),
   invitations: new InvitationRegistry({
     host: identity.host,
     cluster,

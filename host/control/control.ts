@@ -88,6 +88,8 @@ export interface Control {
   publish(pools: readonly PoolReport[]): void;
   /** Sends the result of the host's write probe of the vault; its age grows from then on. */
   probe(probe: VaultProbe): void;
+  /** When another host last said that the vault refuses its writes; absent: never. */
+  readonly vaultDoubtedMs?: number;
   /** Sends the operators' decisions that this host has read. */
   decisions(decisions: Decisions): void;
   /** Sends where another process uses this host's id; `null`: nowhere. */
@@ -172,6 +174,7 @@ interface Started {
 }
 
 class RunningControl implements Control {
+  vaultDoubtedMs?: number;
   readonly address: Address;
   readonly #options: ControlOptions;
   readonly #worker: Worker;
@@ -208,8 +211,8 @@ class RunningControl implements Control {
     this.#post({ type: "pools", pools, atMs: this.#options.clock.monotonicMs() });
   }
 
-  probe({ ok, ageMs, latencyMs, reason = null, readable, untried }: VaultProbe): void {
-    const told = { ...(readable && { readable }), ...(untried && { untried }) };
+  probe({ ok, ageMs, latencyMs, reason = null, readable, untried, assumedMs }: VaultProbe): void {
+    const told = { ...(readable && { readable }), ...(untried && { untried }), ...(assumedMs && { assumedMs }) };
     const probe = { ok, ageMs, latencyMs, reason: reason && reason.slice(0, MAX_REASON), ...told };
     this.#post({ type: "probe", probe, atMs: this.#options.clock.monotonicMs() });
   }
@@ -301,6 +304,8 @@ class RunningControl implements Control {
         return this.#options.onQuarantine?.(message.reason);
       case "revision":
         return this.#options.onRevision?.();
+      case "vault-doubted":
+        return void (this.vaultDoubtedMs = this.#options.clock.monotonicMs());
       case "welcomed":
         return this.#options.onJoined?.(message.node);
       case "listening":

@@ -29,7 +29,7 @@ export interface HostStatusPublisherOptions {
   readonly backups: readonly BackupConfig[];
   readonly scheduler: PoolScheduler;
   readonly vault: Vault;
-  readonly control: Pick<Control, "publish" | "probe" | "duplicate" | "stopping">;
+  readonly control: Pick<Control, "publish" | "probe" | "duplicate" | "stopping" | "vaultDoubtedMs">;
   /** Whether this host was removed from the cluster. It then leaves no files in the vault. */
   readonly removed: boolean;
   /** Returns the current time between two write probes; see `vault-capabilities.ts`. */
@@ -60,9 +60,11 @@ export class HostStatusPublisher {
     const { self, bootId, place, home, scheduler, vault, control, clock, removed, probeIntervalMs, reportMs, rest } =
       options;
     this.#control = control;
+    const troubledMs = (): number =>
+      Math.max(scheduler.vaultTroubledMs(), control.vaultDoubtedMs ?? Number.NEGATIVE_INFINITY);
     const isProvenBy = (beganMs: number): boolean =>
-      rest !== null && clock.monotonicMs() - beganMs < rest.provenMs && scheduler.vaultTroubledMs() < beganMs;
-    const mustRead = (sinceMs: number): boolean => rest !== null && scheduler.vaultTroubledMs() > sinceMs;
+      rest !== null && clock.monotonicMs() - beganMs < rest.provenMs && troubledMs() < beganMs;
+    const mustRead = (sinceMs: number): boolean => rest !== null && troubledMs() > sinceMs;
     const probing = { intervalMs: probeIntervalMs, timeoutMs: LATE_MS, isProvenBy, mustRead };
     const probe = new WriteProbe({ vault, host: self, clock, ...probing });
     if (!removed) void probe.run(this.#abort.signal);

@@ -133,10 +133,12 @@ export class Handover {
     const { pool, self } = this.#options;
     if (!pool.serving) return true;
     const handover: HandoverOrder = { to: null, by: self, cause, force, isStuck };
-    const hasWritten = ({ report }: Candidate): boolean => report !== null && report.probe.ageMs <= writtenMs;
+    const hasWritten = ({ report }: Candidate): boolean =>
+      report !== null && report.probe.ageMs + (report.probe.assumedMs ?? 0) <= writtenMs;
     const mayFollow = (one: Candidate): boolean =>
       hasWritten(one) && !(needsRoom && lacksRoom(one, pool.id)) && (to === "all" || !hasFailedOn(one, pool.id));
-    const successors = (await this.#rank()).filter((one) => one.unfit === null && mayFollow(one));
+    const ranked = await this.#rank(Number.isFinite(writtenMs));
+    const successors = ranked.filter((one) => one.unfit === null && mayFollow(one));
     if (successors.length === 0) return false;
     await this.#runAlone(handover, () => this.#handOver(successors, handover)).catch((error: unknown) => {
       if (!force) throw error;
@@ -173,9 +175,9 @@ export class Handover {
 
   // --- Candidates
 
-  async #rank(): Promise<readonly Candidate[]> {
+  async #rank(doubtsVault = false): Promise<readonly Candidate[]> {
     const { successors, pool } = this.#options;
-    return successors.rank(await successors.ask(), pool.id);
+    return successors.rank(await successors.ask(doubtsVault), pool.id);
   }
 
   /** Returns the requested host, or all eligible ones, best first. */

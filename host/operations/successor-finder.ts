@@ -43,10 +43,10 @@ export class SuccessorFinder {
     this.#abort.abort(new Error("the host stops"));
   }
 
-  /** Returns the current reports of all other hosts. */
-  ask(): Promise<readonly RankedHost[]> {
+  /** Returns the current reports of all other hosts. @param doubtsVault makes them try a write, for their next reports. */
+  ask(doubtsVault = false): Promise<readonly RankedHost[]> {
     const others = this.#options.hosts().filter(({ id }) => id !== this.#options.self);
-    return Promise.all(others.map((host) => this.#ask(host)));
+    return Promise.all(others.map((host) => this.#ask(host, doubtsVault)));
   }
 
   /** Ranks the hosts, eligible ones first, best first. */
@@ -73,9 +73,12 @@ export class SuccessorFinder {
     );
   }
 
-  async #ask({ id: to, control: address }: Pick<HostConfig, "id" | "control">): Promise<RankedHost> {
+  async #ask(
+    { id: to, control: address }: Pick<HostConfig, "id" | "control">,
+    doubtsVault: boolean,
+  ): Promise<RankedHost> {
     const { client, clock, timeoutMs } = this.#options;
-    const body = { bootId: null, originMs: clock.wallMs() };
+    const body = { bootId: null, originMs: clock.wallMs(), ...(doubtsVault && { doubtsVault }) };
     const result = await client.send("heartbeat", { to, address, body, timeoutMs, signal: this.#abort.signal });
     return result.type === "answer"
       ? { host: to, report: result.answer.report }

@@ -30,13 +30,15 @@ export interface ProbeReport {
   readonly ok: boolean;
   /** Time since this host was last known to be able to write; since the start if it never was. */
   readonly ageMs: number;
+  /** How much older than that the last write is, because it has been enough since. */
+  readonly assumedMs?: number;
   /** Duration of the last successful write. */
   readonly latencyMs: number;
   /** Why the last write failed; `null` if it succeeded. */
   readonly reason: string | null;
   /** Whether it failed because this process no longer trusts a folder after a failed sync; another process could still write there. */
   readonly distrusted: boolean;
-  /** Whether this machine may only read the vault, or has not mounted it. Such a write fails at once, and is no sign of a slow share. */
+  /** Whether this machine may only read the vault, has not mounted it, or lacks a valid key. Such a write fails at once, and is no sign of a slow share. */
   readonly isRefused?: boolean;
   /** Whether the vault is full or read-only, so that this host can still read it. */
   readonly readable?: boolean;
@@ -44,11 +46,14 @@ export interface ProbeReport {
   readonly untried?: boolean;
 }
 
+const REFUSALS: ReadonlySet<string> = new Set(["HS_VAULT_UNWRITABLE", "HS_VAULT_MISSING", "HS_VAULT_UNSUITABLE"]);
+
 export class WriteProbe {
   readonly #options: WriteProbeOptions;
   #goodMs: number;
   /** When the last successful write began. */
   #provenMs = Number.NEGATIVE_INFINITY;
+  #isAssumed = false;
   #latencyMs = 0;
   #failure: string | null = "no write has finished yet";
   #distrusted = false;
@@ -66,7 +71,7 @@ export class WriteProbe {
   async run(signal: AbortSignal): Promise<void> {
     const aborted = new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve(), { once: true }));
     while (!signal.aborted) {
-      if (this.#isProven()) this.#goodMs = this.#options.clock.monotonicMs();
+      if (this.#isProven()) [this.#goodMs, this.#isAssumed] = [this.#options.clock.monotonicMs(), true];
       else await Promise.race([this.#writeOnce(), aborted]);
       await rest(this.#options.clock, this.#options.intervalMs(), signal).catch(() => undefined);
     }
@@ -80,6 +85,7 @@ export class WriteProbe {
     return {
       ok: reason === null,
       ageMs: nowMs - this.#goodMs,
+      ...(this.#isAssumed && { assumedMs: this.#goodMs - this.#provenMs }),
       latencyMs: this.#latencyMs,
       reason,
       distrusted: this.#distrusted,
@@ -105,14 +111,14 @@ export class WriteProbe {
         await vault.get(`${probeName(host)}-none` as VaultName, { offset: 0, maxBytes: 1 });
       this.#goodMs = clock.monotonicMs();
       this.#provenMs = sinceMs;
+      this.#isAssumed = false;
       this.#failure = this.#latencyMs > timeoutMs ? `a write took ${Math.round(this.#latencyMs)} ms` : null;
       this.#distrusted = false;
       this.#isRefused = false;
       this.#readable = false;
     } catch (error) {
       this.#distrusted = isUndurable(error);
-      this.#isRefused =
-        isHotspareError(error) && (error.code === "HS_VAULT_UNWRITABLE" || error.code === "HS_VAULT_MISSING");
+      this.#isRefused = isHotspareError(error) && REFUSALS.has(error.code);
       this.#readable = isStillReadable(error);
       this.#failure = reasonOf(error);
     } finally {

@@ -61,6 +61,8 @@ export const HeartbeatRequest = Type.Object({
   poolsVersion: Type.Optional(Hex128),
   /** From a proxy: it cannot connect to the address at which the receiver takes requests. */
   isUnreached: Type.Optional(Type.Literal(true)),
+  /** From a host: the vault refuses its writes, so the receiver must not rely on an earlier write of its own. */
+  doubtsVault: Type.Optional(Type.Literal(true)),
 });
 
 export const HeartbeatAnswer = Type.Object({

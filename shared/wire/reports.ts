@@ -107,6 +107,8 @@ export const HostReport = Type.Object({
      * can write, or cannot read either, or an older host does not say.
      */
     readable: Type.Optional(Type.Boolean()),
+    /** How much older than `ageMs` the last write is, in a bucket; absent: not older, or an older host does not say. */
+    assumedMs: Type.Optional(Millis),
     /** No write of this process has ended yet; absent: one has, or an older host does not say. */
     untried: Type.Optional(Type.Boolean()),
   }),

@@ -75,3 +75,39 @@ it("a cluster that was stopped goes on in a bucket, where it was, with what its 
   expect(spaces.map(({ space }) => space)).toEqual(["after", "before"]);
   for (const host of nodes.hosts.keys()) expect(nodes.log(host)).not.toContain('"to":"restoring"');
 });
+
+/** Each node has its id as its access key. Returns the primary. */
+async function startWithOwnKeys(): Promise<string> {
+  vi.stubEnv("HOTSPARE_TEST_BUCKET", formatBucketUrl(store.place));
+  nodes = await Nodes.make({ hosts: 2, proxies: 1 });
+  for (const id of [...nodes.hosts.keys(), ...nodes.proxies.keys()]) {
+    vi.stubEnv("AWS_ACCESS_KEY_ID", id);
+    nodes.start(id);
+  }
+  return await nodes.served();
+}
+
+const createSpace = async (): Promise<number> => (await fetch(`${nodes.url()}/spaces/new`, { method: "PUT" })).status;
+
+it("the primary stays and answers reads while the bucket refuses the writes of all hosts", async () => {
+  const primary = await startWithOwnKeys();
+  let ofStandby = 0;
+  store.forbids = (method, key) => {
+    if (method === "PUT" && key !== primary) ofStandby += 1;
+    return method === "PUT" ? "QuotaExceeded" : null;
+  };
+  await until(async () => (await createSpace()) === 503 && ofStandby >= 4, PATIENCE);
+  expect((await fetch(`${nodes.url()}/spaces`)).status).toBe(200);
+  store.forbids = () => null;
+  await until(async () => (await createSpace()) === 201, PATIENCE);
+  expect(nodes.log(primary)).not.toContain("not taken over as planned");
+});
+
+it("a primary whose key is revoked tells clients to try again, and hands its pool over", async () => {
+  const primary = await startWithOwnKeys();
+  store.forbids = (_, key) => (key === primary ? "InvalidAccessKeyId" : null);
+  const statuses = new Set<number>();
+  await until(async () => statuses.add(await createSpace()).has(201), PATIENCE);
+  expect([...statuses].filter((status) => status !== 503)).toEqual([201]);
+  await until(() => nodes.log(primary).includes("the pool was handed over"), PATIENCE);
+});

@@ -53,6 +53,8 @@ export class FakeStore {
   bytes = 0;
   /** Nobody reaches it: each connection breaks before its request is executed. */
   isAway = false;
+  /** Returns the code with which it refuses a request of that access key; `null`: it does not. */
+  forbids: (method: string, accessKey: string) => string | null = () => null;
 
   static async start(): Promise<FakeStore> {
     const store = new FakeStore();
@@ -94,12 +96,15 @@ export class FakeStore {
     const url = new URL(request.url ?? "/", "http://store");
     const [, bucket = "", ...path] = decodeURIComponent(url.pathname).split("/");
     const { method = "" } = request;
-    this.accessKeys.push(/Credential=([^/]*)/.exec(request.headers.authorization ?? "")?.[1] ?? "");
+    const accessKey = /Credential=([^/]*)/.exec(request.headers.authorization ?? "")?.[1] ?? "";
+    this.accessKeys.push(accessKey);
     const body = plain(await buffer(request), request.headers);
     const asked = { method, key: path.join("/"), query: url.searchParams, headers: request.headers, body };
     this.asked.push(
       url.searchParams.has("list-type") ? `LIST ${url.searchParams.get("prefix")}` : `${method} ${asked.key}`,
     );
+    const forbidden = this.forbids(method, accessKey);
+    if (forbidden !== null) return send(response, refusal(403, forbidden));
     const at = this.#troubles.findIndex((one) => one.method === method);
     const trouble = at === -1 ? null : this.#troubles.splice(at, 1)[0]?.trouble;
     if (trouble?.type === "before") return send(response, refusal(trouble.status, trouble.code));
