@@ -2,7 +2,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
-import { expect, test, vi } from "vitest";
+import { afterEach, expect, test } from "vitest";
 import { initCluster } from "../../../deploy/cli/init/init-cluster.ts";
 import { localClusterText, PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
 import { prepareFolder, usualFolder } from "../../../deploy/cli/run/prepare-folder.ts";
@@ -33,6 +33,10 @@ function leaveState(folder: string): void {
 }
 
 const SERVER = "pools:\n  - { id: main, run: node server.js, data: ../data }\n";
+
+/** Tests really leave it, because `npm start` may have made a cluster there. */
+const HOME = process.cwd();
+afterEach(() => process.chdir(HOME));
 
 test("up refuses --load for a server, whose data the load would change", async () => {
   const folder = newFolder();
@@ -229,9 +233,9 @@ test("a project that is copied or moved with its cluster runs its own code on it
   const project = dirname(folder);
   mkdirSync(project);
   const [port] = await freePorts(PORTS_IN_BLOCK);
-  const former = vi.spyOn(process, "cwd").mockReturnValue(project);
+  process.chdir(project);
   await prepareFolder({ folder, run: "pwd > $DATA/where", data: join(project, "data"), port: port! }, SILENT);
-  former.mockRestore();
+  process.chdir(HOME);
   const copy = join(base, "it's a copy");
   cpSync(project, copy, { recursive: true });
   for (const place of [project, copy]) {
@@ -272,10 +276,9 @@ test("up refuses a copied or moved project whose file names the original, says w
 test("up names the command for the cluster of the working folder each time it runs another one", async () => {
   const other = dirname(await cluster());
   const folder = await cluster();
-  const place = vi.spyOn(process, "cwd").mockReturnValue(join(other, "hotspare-data"));
+  process.chdir(join(other, "hotspare-data"));
   const { notes } = await prepareFolder({ folder }, SILENT);
   const own = await prepareFolder({ folder: "." }, SILENT);
-  place.mockRestore();
   expect(notes.at(-1)).toMatch(/^\S+hotspare\.yaml is another cluster, .* hotspare up --folder \.$/);
   expect(own.notes).toEqual([`found the cluster in ${join(other, "hotspare-data")}`]);
 });
@@ -284,7 +287,7 @@ test("up without a folder runs the cluster of the working folder if that is the 
   const own = await cluster();
   const app = join(own, "app.ts");
   writeFileSync(app, "");
-  const place = vi.spyOn(process, "cwd").mockReturnValue(own);
+  process.chdir(own);
   const found = (options: Parameters<typeof usualFolder>[0]) => usualFolder(options, {});
   expect([found({}), found({ port: 9000 }), found({ app: "./app.ts" }), found({ app: "spaces" })]).toEqual([
     ".",
@@ -292,9 +295,8 @@ test("up without a folder runs the cluster of the working folder if that is the 
     "./hotspare-data",
     ".",
   ]);
-  place.mockReturnValue(dirname(own));
+  process.chdir(dirname(own));
   expect(found({})).toBe("./hotspare-data");
-  place.mockRestore();
 });
 
 test("an interrupted first start leaves no cluster without the data folder of its server", async () => {
@@ -345,15 +347,10 @@ test("up --watch without an application creates nothing", async () => {
 
 test("up asks whether a name that is no package means a file, and creates nothing", async () => {
   const folder = newFolder();
-  const before = process.cwd();
   mkdirSync(dirname(folder), { recursive: true });
   process.chdir(dirname(folder));
-  try {
-    writeFileSync("shop.ts", "");
-    await expect(prepareFolder({ folder, app: "shop" }, SILENT)).rejects.toThrow("Did you mean ./shop.ts?");
-  } finally {
-    process.chdir(before);
-  }
+  writeFileSync("shop.ts", "");
+  await expect(prepareFolder({ folder, app: "shop" }, SILENT)).rejects.toThrow("Did you mean ./shop.ts?");
   expect(existsSync(folder)).toBe(false);
 });
 
