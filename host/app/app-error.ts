@@ -39,12 +39,32 @@ export function sendErrorResponse(
   isLogged = false,
 ): void {
   const problem = problemFor(error, request);
+  unjudged.delete(request);
+  if (!isLogged) logIfMistake(error, request, problem.status);
+  sendProblem(reply, problem);
+}
+
+/** Errors that have not reached `sendErrorResponse`. They never do if the application has its own error handler. */
+const unjudged = new WeakMap<FastifyRequest, unknown>();
+
+/** Call it before any error handler runs. */
+export function noteError(request: FastifyRequest, error: unknown): void {
+  unjudged.set(request, error);
+}
+
+/** Call it for each answer. Logs an error for which the application's own handler answers with 5xx. */
+export function logHandledError(request: FastifyRequest, { statusCode }: FastifyReply): void {
+  if (statusCode < 500) return;
+  const error = unjudged.get(request);
+  if (unjudged.delete(request)) logIfMistake(error, request, statusCode);
+}
+
+function logIfMistake(error: unknown, request: FastifyRequest, status: number): void {
   // A client that left in the middle of its body is no fault of the application.
   const hasLeft = request.raw.errored !== null && request.raw.errored === error;
   const isOfApplication = !isHotspareError(error) || MISTAKES.has(error.code);
-  const err = resultTooLarge(error) ?? unsentBigint(error) ?? (problem.status >= 500 && isOfApplication ? error : NONE);
-  if (err !== NONE && !hasLeft && !isLogged) logFailure(request, err, error);
-  sendProblem(reply, problem);
+  const err = resultTooLarge(error) ?? unsentBigint(error) ?? (status >= 500 && isOfApplication ? error : NONE);
+  if (err !== NONE && !hasLeft) logFailure(request, err, error);
 }
 
 /** After the head has left, Fastify only breaks the connection when the stream of an answer fails. */

@@ -32,7 +32,7 @@ import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
 import {
   explainMissingTable,
-  logLateFailure,
+  logHandledError, logLateFailure, noteError,
   noteRoutePlace,
   sendNotFound,
   sendErrorResponse,
@@ -247,6 +247,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   fastify.addHook("onError", (request, _reply, error, done) => {
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
+    if (scope?.hasSlipped !== true) noteError(request, error);
     // A handler that uses a promise in place of its result throws a TypeError, or refuses the request.
     if (scope !== null && (error instanceof TypeError || (error.statusCode ?? 500) < 500))
       slips.unused(scope.calls.unawaited, request);
@@ -262,6 +263,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   fastify.addHook("onSend", (request, reply, payload, done) => {
     const scope = pool.scopeOf(request);
     if (scope?.hasThrown === false && followsStream(reply, payload)) return;
+    logHandledError(request, reply);
     logLateFailure(payload, request, reply);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
