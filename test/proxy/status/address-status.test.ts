@@ -1,5 +1,8 @@
 import { expect, it } from "vitest";
-import { isUsable, problemOf, rivalOf } from "../../../proxy/status/address-status.ts";
+import { newHolderState } from "../../../proxy/core/addresses/holder-state.ts";
+import { stepHolders } from "../../../proxy/core/addresses/step-holders.ts";
+import type { NodeId } from "../../../shared/ids.ts";
+import { addressStatuses, isUsable, problemOf, rivalOf } from "../../../proxy/status/address-status.ts";
 
 const IP = "10.0.0.100";
 const problem = (state: string): string | null => problemOf(new Map([[IP, state]]), IP, "eth0");
@@ -18,4 +21,19 @@ it.each(["free", "checking"])("the status keeps the last problem of an address t
     true,
     "another machine has it, with the hardware address 02:00:00:00:00:01",
   ]);
+});
+
+it.each([
+  ["still claims the address", { claims: [{ address: IP, term: 1 }] }, 0, true],
+  ["is not heard", {}, 5000, true],
+  ["cannot give it up", { able: [] }, 0, true],
+  ["has given it up", {}, 0, false],
+])("the status knows whether a proxy that %s is a rival", (_, told, nowMs, isRival) => {
+  const [self, from] = ["proxy-1", "proxy-2"] as [NodeId, NodeId];
+  const rules = { self, proxies: [self, from], addresses: [IP] };
+  const report = { ready: true, routed: true, leaving: false, shares: [], able: [IP], claims: [], hardware: ["02:01"], ...told };
+  const state = stepHolders(newHolderState(0), { type: "beat", from, report }, 0, rules);
+  const known = { states: new Map([[IP, "held:02-01"]]), holders: new Map([[IP, self]]), state, rules };
+  const [status] = addressStatuses([{ ip: IP, on: "eth0", move: null, pool: null }], known, nowMs);
+  expect(status?.rival).toBe(isRival ? "02:01" : null);
 });
