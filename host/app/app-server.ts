@@ -32,7 +32,9 @@ import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
 import {
   explainMissingTable,
-  logHandledError, logLateFailure, noteError,
+  logHandledError,
+  logLateFailure,
+  noteError,
   noteRoutePlace,
   sendNotFound,
   sendErrorResponse,

@@ -92,7 +92,7 @@ const historyLines = (id: string, alarms: readonly string[]): readonly FindingLi
   );
 
 const UNTRIED_CURE =
-  "make the room that it names on that machine; the host tries again by itself, and at once after its restart. If the trial was killed, look for a lack of memory. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";
+  "give that machine what the trial lacked: room on its disk, or memory if the trial was killed. Then restart that host, which tries again at once. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";
 /** Where its trial has no room, the entry itself probably has none. */
 const NO_ROOM_CURE =
   "make the room that it names on that machine; the host tries again by itself. Until then keep a host with the old application";

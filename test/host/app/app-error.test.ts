@@ -115,14 +115,19 @@ it.each([
   [500, 1],
   [400, 0],
   ["throws", 1],
-] as const)("an error for which the application's own handler gives %s has %i line in the log", async (status, count) => {
-  const handles: App = (app) => {
-    app.setErrorHandler((error, _, reply) => (status === "throws" ? Promise.reject(error) : reply.code(status).send("sorry")));
-    app.get("/bug", () => Promise.reject(new Error("a bug")));
-  };
-  const app = { name: "test", register: handles, schema: [] };
-  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
-  await own.fastify.inject("/bug");
-  await own.close();
-  expect(lines).toMatchObject(Array.from({ length: count }, () => ({ path: "/bug", err: { message: "a bug" } })));
-});
+] as const)(
+  "an error for which the application's own handler gives %s has %i line in the log",
+  async (status, count) => {
+    const handles: App = (app) => {
+      app.setErrorHandler((error, _, reply) =>
+        status === "throws" ? Promise.reject(error) : reply.code(status).send("sorry"),
+      );
+      app.get("/bug", () => Promise.reject(new Error("a bug")));
+    };
+    const app = { name: "test", register: handles, schema: [] };
+    const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+    await own.fastify.inject("/bug");
+    await own.close();
+    expect(lines).toMatchObject(Array.from({ length: count }, () => ({ path: "/bug", err: { message: "a bug" } })));
+  },
+);

@@ -248,7 +248,9 @@ describe("the status page begins with", () => {
   test("the standby that has no room to try a schema entry, with a line for the doctor", () => {
     const world = followed().after(100);
     world.heard(B, report(B, { fence: fence(A, 1), untried: "it could not try schema entry b: no room" }));
-    expect(first(world)?.lines).toMatchObject([{ mend: expect.stringMatching(/^make the room that it names/) }]);
+    expect(first(world)?.lines).toMatchObject([
+      { mend: expect.stringMatching(/^give that machine what the trial lacked/) },
+    ]);
   });
 
   test("the same, without the advice to stop the primary, if the disk is too small for the trial", () => {

@@ -31,7 +31,16 @@ it.each([
 ])("the status knows whether a proxy that %s is a rival", (_, told, nowMs, isRival) => {
   const [self, from] = ["proxy-1", "proxy-2"] as [NodeId, NodeId];
   const rules = { self, proxies: [self, from], addresses: [IP] };
-  const report = { ready: true, routed: true, leaving: false, shares: [], able: [IP], claims: [], hardware: ["02:01"], ...told };
+  const report = {
+    ready: true,
+    routed: true,
+    leaving: false,
+    shares: [],
+    able: [IP],
+    claims: [],
+    hardware: ["02:01"],
+    ...told,
+  };
   const state = stepHolders(newHolderState(0), { type: "beat", from, report }, 0, rules);
   const known = { states: new Map([[IP, "held:02-01"]]), holders: new Map([[IP, self]]), state, rules };
   const [status] = addressStatuses([{ ip: IP, on: "eth0", move: null, pool: null }], known, nowMs);
