@@ -381,7 +381,7 @@ export class AddressKeeper {
 
   get #rules(): HolderRules {
     const { self, config } = this.#options;
-    return { self, proxies: config().proxies.map(({ id }) => id), addresses: this.#ips };
+    return { self, proxies: config().proxies.map(({ id }) => id), addresses: this.#ips, pools: config().pools.length };
   }
 }
 

@@ -99,6 +99,8 @@ export interface HolderPeer {
   readonly isRefused: boolean;
   /** The longest recent time between two beats; it fades. */
   readonly gapMs: number;
+  /** See `slackMsOf`. */
+  readonly slackMs: number;
   /** Since when `routed` has been as it is. */
   readonly routedMs: number;
   /** When this proxy last saw a pool lose its primary or get another one while it heard that one. Absent: never. */
@@ -111,6 +113,8 @@ export interface HolderRules {
   readonly proxies: readonly NodeId[];
   /** All floating addresses, in the order of the configuration. */
   readonly addresses: readonly string[];
+  /** Number of configured pools. Absent: few. */
+  readonly pools?: number;
 }
 
 export interface HolderState {
@@ -196,10 +200,33 @@ export const newHolderState = (nowMs: number): HolderState => ({
  * Returns how long that proxy may be silent. When a pool is served again, a proxy sends all requests that have waited at
  * once, and its beats come late. To take its address then would break just those requests.
  */
-export function silentLimitMs({ gapMs, isRefused, report, heardMs, routedMs, movedMs = routedMs }: HolderPeer): number {
+export function silentLimitMs(peer: HolderPeer): number {
+  const { gapMs, slackMs, isRefused, report, heardMs, routedMs, movedMs = routedMs } = peer;
   if (isRefused) return REFUSED_MS;
   const mayBeBusy = !report.routed || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
-  return mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs));
+  return slackMs + (mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
+}
+
+const FEW_POOLS = 16;
+const SLACK_MS_PER_POOL = 20;
+/** A silent proxy must have lost its addresses before the first of `RECLAIM_MS`. */
+const MAX_SLACK_MS = 1500;
+
+/** Returns how much longer a proxy may be silent with so many pools: it works through all of them for a status or a takeover. */
+export const slackMsOf = ({ pools = 0 }: HolderRules): number =>
+  Math.min(MAX_SLACK_MS, SLACK_MS_PER_POOL * Math.max(0, pools - FEW_POOLS));
+
+/** Returns how long `routed` counts as unchanged. Proxies finish a takeover of many pools several seconds apart. */
+export const routedFor = (sinceMs: number, nowMs: number, rules: HolderRules): number =>
+  Math.max(0, nowMs - sinceMs - 4 * slackMsOf(rules));
+
+/** The share of the longest gap that remains after each beat: half of it after 17 s. */
+const FADING = 0.998;
+
+/** Returns `gapMs` after a beat. A longer silence was a fault, and says nothing of how late beats usually are. */
+export function gapAfter({ heardMs, gapMs, slackMs }: HolderPeer, nowMs: number): number {
+  const faded = Math.max(BEAT_MS, gapMs * FADING);
+  return nowMs - heardMs > MAX_SILENT_MS + slackMs ? faded : Math.max(nowMs - heardMs, faded);
 }
 
 /** After so long a silence of another proxy a holder announces its addresses again. */

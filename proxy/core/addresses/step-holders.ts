@@ -17,12 +17,14 @@ import {
   DEFEND_MS,
   EVEN_MS,
   FIRST_GAP_MS,
+  gapAfter,
   LISTEN_MS,
-  MAX_SILENT_MS,
   mayHaveBeenTaken,
   PASSING_MS,
+  routedFor,
   SILENT_MS,
   silentLimitMs,
+  slackMsOf,
   UNROUTED_MS,
   wayToTake,
   type AddressClaim,
@@ -55,9 +57,6 @@ export type HolderEvent =
   | { readonly type: "announced"; readonly address: string }
   /** Another machine uses an address of this one. */
   | { readonly type: "rival"; readonly address: string };
-
-/** The share of the longest gap that remains after each beat: half of it after 17 s. */
-const FADING = 0.998;
 
 export function stepHolders(state: HolderState, event: HolderEvent, nowMs: number, rules: HolderRules): HolderState {
   const awake = withAddresses(withoutOwnPause(state, nowMs), nowMs, rules);
@@ -197,7 +196,9 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
         routedMs: sinceMs(state.own, event.fitness, state.routedMs, nowMs),
       };
     case "beat":
-      return rules.proxies.includes(event.from) && event.from !== rules.self ? withBeat(state, event, nowMs) : state;
+      return rules.proxies.includes(event.from) && event.from !== rules.self
+        ? withBeat(state, event, nowMs, rules)
+        : state;
     case "refused": {
       const peer = state.peers.get(event.proxy);
       if (peer === undefined) return state;
@@ -259,12 +260,14 @@ function withBeat(
   state: HolderState,
   { from, report }: { readonly from: NodeId; readonly report: HolderReport },
   nowMs: number,
+  rules: HolderRules,
 ): HolderState {
   const before = state.peers.get(from);
   const peer: HolderPeer = {
     report,
     heardMs: nowMs,
     isRefused: false,
+    slackMs: slackMsOf(rules),
     gapMs: before === undefined ? FIRST_GAP_MS : gapAfter(before, nowMs),
     routedMs: before === undefined ? nowMs : sinceMs(before.report, report, before.routedMs, nowMs),
     movedMs: before?.movedMs,
@@ -275,20 +278,15 @@ function withBeat(
   return { ...state, terms, witnessedMs, peers: new Map(state.peers).set(from, peer) };
 }
 
-/** A longer silence was a fault, and says nothing of how late beats usually are. */
-function gapAfter({ heardMs, gapMs }: HolderPeer, nowMs: number): number {
-  const faded = Math.max(BEAT_MS, gapMs * FADING);
-  return nowMs - heardMs > MAX_SILENT_MS ? faded : Math.max(nowMs - heardMs, faded);
-}
-
 /** Returns this proxy and all that it hears, in the order of the configuration. */
-export function membersOf(state: HolderState, nowMs: number, { self, proxies }: HolderRules): readonly Member[] {
-  return proxies.flatMap((id): Member[] => {
-    if (id === self) return [{ id, fitness: state.own, routedForMs: nowMs - state.routedMs, claims: state.claims }];
+export function membersOf(state: HolderState, nowMs: number, rules: HolderRules): readonly Member[] {
+  return rules.proxies.flatMap((id): Member[] => {
+    if (id === rules.self)
+      return [{ id, fitness: state.own, routedForMs: routedFor(state.routedMs, nowMs, rules), claims: state.claims }];
     const peer = state.peers.get(id);
     if (peer === undefined || nowMs - peer.heardMs > silentLimitMs(peer)) return [];
     const claims = new Map(peer.report.claims.map(({ address, term }) => [address, term]));
-    return [{ id, fitness: peer.report, routedForMs: nowMs - peer.routedMs, claims }];
+    return [{ id, fitness: peer.report, routedForMs: routedFor(peer.routedMs, nowMs, rules), claims }];
   });
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
 import { newHolderState, type HolderReport, type HolderState } from "../../../../proxy/core/addresses/holder-state.ts";
 import { missedBeats, unheardProxies, whyMoved } from "../../../../proxy/core/addresses/explain-holders.ts";
-import { stepHolders } from "../../../../proxy/core/addresses/step-holders.ts";
+import { membersOf, stepHolders } from "../../../../proxy/core/addresses/step-holders.ts";
 
 const [FIRST, SECOND] = ["proxy-1", "proxy-2"] as NodeId[] as [NodeId, NodeId];
 const address = "10.0.0.100";
@@ -45,4 +45,15 @@ test("a proxy counts as unheard only after a long silence, also if it never sent
 
 test("a proxy learns from the beats of another one that its own do not arrive there", () => {
   expect(missedBeats(heard({ unheard: [FIRST] }), 0, RULES)).toEqual([{ by: SECOND, of: [FIRST] }]);
+});
+
+test.each([
+  [16, 1000],
+  [41, 1500],
+  [300, 2500],
+])("with %i pools a proxy that has just started counts as silent after %i ms", (pools, limitMs) => {
+  const rules = { ...RULES, pools };
+  const state = stepHolders(newHolderState(0), { type: "beat", from: SECOND, report: WELL }, 0, rules);
+  expect([limitMs, limitMs + 1].map((nowMs) => membersOf(state, nowMs, rules).length)).toEqual([2, 1]);
+  expect(membersOf(stepHolders(state, { type: "refused", proxy: SECOND }, 0, rules), 101, rules)).toHaveLength(1);
 });
