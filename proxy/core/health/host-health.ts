@@ -21,7 +21,15 @@ import {
   type FailureKind,
   type ProbeEstimator,
 } from "./probe-estimator.ts";
-import { afterMistake, afterRoundTrip, longestStretch, NO_PATIENCE, stretchOf, type Patience } from "./patience.ts";
+import {
+  afterMistake,
+  afterRoundTrip,
+  longestStretch,
+  NO_PATIENCE,
+  stretchOf,
+  whileOpening,
+  type Patience,
+} from "./patience.ts";
 import { afterProbe, afterProbeAnswered, isPrompt, NOT_PROMPT, type Promptness } from "./promptness.ts";
 import type { FailoverSettings } from "./timing.ts";
 
@@ -209,6 +217,9 @@ function takeReport(
   // Of the time before the first report nothing bad is known.
   const sinceMs = health.report === null ? never : (health.writesSinceMs ?? nowMs);
   const writesSinceMs = vaultProblemOf(body, settings.storageFreshMs) === null ? sinceMs : null;
+  // A host that has just started serves nothing yet, so a wrong verdict on it moves nothing.
+  const added = body.opening !== undefined && body.pools.some(({ serving }) => serving) ? body.opening.length : 0;
+  const patience = whileOpening(health.patience, added, nowMs);
   return {
     ...health,
     control,
@@ -216,7 +227,7 @@ function takeReport(
     distrustedMs,
     expiredMs: hasExpired(body) ? (health.expiredMs ?? nowMs) : null,
     writesSinceMs,
-    patience: afterRoundTrip(health.patience, nowMs - sentMs, nowMs, settings),
+    patience: afterRoundTrip(patience, nowMs - sentMs, nowMs, settings),
     report: { body, sentMs, roundTripMs: nowMs - sentMs },
   };
 }

@@ -25,6 +25,12 @@ export const afterMistake = ({ mistakes }: Patience, nowMs: number): Patience =>
   neededMs: nowMs,
 });
 
+const MANY_POOLS = 16;
+
+/** A host that has many pools to open will be slow. The wrong verdicts by which a proxy would learn that make it slower. */
+export const whileOpening = (before: Patience, pools: number, nowMs: number): Patience =>
+  pools > MANY_POOLS ? { mistakes: FREE_MISTAKES + MAX_DOUBLINGS, neededMs: nowMs } : before;
+
 /** Forgets one mistake for each window in which half of the present time limit would have been enough. */
 export function afterRoundTrip(before: Patience, ms: number, nowMs: number, settings: FailoverSettings): Patience {
   if (before.mistakes === 0) return before;

@@ -231,3 +231,14 @@ describe("a host that has been down for some seconds", () => {
     expect(heartbeats("refused")).toBe(40);
   });
 });
+
+it.each([
+  [16, 2000, "down: missed"],
+  [99, 2000, "suspect: timeout"],
+  [99, 10_000, "down: missed"],
+])("a primary that opens %i pools, and is silent for %i ms, is %s", (length, silentMs, verdict) => {
+  const world = new World().atWork();
+  world.heard(A, { ...primary(A, 1), opening: Array.from({ length }, (_, at) => `new-${at}`) });
+  for (let passedMs = 0; passedMs < silentMs; passedMs += 250) world.after(250).failed(A, "timeout");
+  expect(world.verdict(A)).toBe(verdict);
+});
