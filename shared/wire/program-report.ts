@@ -44,7 +44,7 @@ export const likelyStart = (primary: ProgramReport | null, host: string): Progra
  * for pools whose program starts at the takeover, and for hosts of older versions, which do not say.
  */
 export function programRank(report: Running | null): number {
-  if (isMissing(report)) return 3;
+  if (missingProgram(report) !== null) return 3;
   const state = report?.program?.state;
   return state === "answers" ? 0 : state === "starts" ? 1 : 2;
 }
@@ -85,7 +85,9 @@ export const NOT_IN_ADVANCE = "the program cannot start in advance beside other 
 /** How a standby begins to say it. */
 export const NOT_INSTALLED = "the program is missing on this machine";
 
-export const isMissing = (report: Running | null): boolean => report?.workerProblem?.startsWith(NOT_INSTALLED) === true;
+/** Returns what the machine lacks; `null`: nothing. Only proxies still try such a host, as the last one. */
+export const missingProgram = (report: Running | null): string | null =>
+  report?.workerProblem?.startsWith(NOT_INSTALLED) === true ? report.workerProblem : null;
 
 export const NOT_LOADED = "the program starts only at a takeover: start: loaded is only for Node.js";
 

@@ -19,7 +19,7 @@ import {
   exportReason,
 } from "../../../shared/formats/revisions/decisions.ts";
 import { soleHostOf, soleHostText } from "../../../shared/formats/revisions/pool-decisions.ts";
-import { failureText, isMissing, programRank, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { failureText, missingProgram, programRank, type ProgramReport } from "../../../shared/wire/program-report.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { countVotes, type Voter } from "../../../proxy/core/failover/quorum.ts";
 import { candidates } from "../../../proxy/core/failover/candidates.ts";
@@ -163,11 +163,10 @@ function rank(pool: PoolId, scenario: Course): readonly SuccessorForecast[] {
     left.filter(({ host }) => host.id !== serving),
     scenario,
   );
-  const fit = able.map(({ host }, at): SuccessorForecast => ({
-    host,
-    fit: true,
-    because: placeText(pool, able, at, scenario),
-  }));
+  const fit = able.map((health, at): SuccessorForecast => {
+    const missing = missingProgram(entryOf(health, pool));
+    return { host: health.host, fit: missing === null, because: missing ?? placeText(pool, able, at, scenario) };
+  });
   const unfit = left
     .filter(({ host }) => !able.some((health) => health.host === host.id))
     .map((one): SuccessorForecast => ({ host: one.host.id, fit: false, because: unfitText(pool, one, scenario) }));
@@ -229,9 +228,7 @@ function placeText(pool: PoolId, able: readonly HostHealth[], at: number, { conf
   if (hasLongEntries(entry) && !hasLongEntries(entryOf(before, pool)))
     return `it would first run long schema entries, unlike ${before.host}`;
   if (programRank(entryOf(own, pool)) > programRank(entryOf(before, pool)))
-    return isMissing(entryOf(own, pool))
-      ? "its program is missing there"
-      : `its program would have to start, unlike that of ${before.host}`;
+    return `its program would have to start, unlike that of ${before.host}`;
   const { preferred, writtenPreferred } = homeRulesOf(config, pool);
   if (own !== undefined && placeIn(writtenPreferred, own.host) > placeIn(writtenPreferred, before.host))
     return `later than ${before.host} in preferred`;

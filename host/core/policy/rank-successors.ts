@@ -16,7 +16,7 @@ import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { HostEligibility } from "../../../shared/wire/operation-messages.ts";
 import { entryOf } from "../../../shared/wire/pool-entry.ts";
 import { compareHomes, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
-import { failureCount, hasFailed } from "../../../shared/wire/program-report.ts";
+import { failureCount, hasFailed, missingProgram } from "../../../shared/wire/program-report.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
 
 /** Another host with its report, or with the reason why there is none. */
@@ -60,6 +60,7 @@ function judge(replies: RankedHost, rules: SuccessorRules): Candidate {
     ineligibilityOf(report, rules) ??
     unreachedProblemOf(report) ??
     entry?.untried ??
+    missingProgram(entry ?? null) ??
     vaultProblemOf(report, rules.storageFreshMs) ??
     lagReason(entry?.lagMs ?? 0, rules);
   return { host, report, unfit, slot: entry?.slot ?? null, lagMs: entry?.lagMs ?? null };

@@ -243,3 +243,10 @@ test("the forecast counts a killed proxy as a lost entrance, and names the other
   ]);
   expect(proxyAddressTexts(config, new Set(["proxy-1", "proxy-2"]))[0]).toContain("no other proxy");
 });
+
+test("no host would serve a pool whose program only the primary has", () => {
+  const lacking = { workerProblem: "the program is missing on this machine: this host finds no folder /srv/shop" };
+  const [found] = forecast(situationOf(["host-a"], { poolB: lacking, poolC: lacking }));
+  expect(found).toMatchObject({ successor: null, pauses: [] });
+  expect(found?.heirs[0]).toMatchObject({ fit: false, because: lacking.workerProblem });
+});

@@ -79,3 +79,8 @@ test("a host whose program already runs ranks before a preferred host that would
   const ranked = rankSuccessors(replies, { ...RULES, preferred: [old], writtenPreferred: [old] });
   expect(ranked.map(({ host }) => host)).toEqual([ready, starting, old]);
 });
+
+test("a host that lacks the program gets no planned takeover", () => {
+  const workerProblem = "the program is missing on this machine: this host finds no folder /srv/shop";
+  expect(unfit({ ...STANDBY, workerProblem })).toBe(workerProblem);
+});
