@@ -155,6 +155,7 @@ class ProgramAnswers {
       return { response, body: await shortBody(response, this.#options.clock) };
     };
     await ready().catch(notReceived);
+    const asked = { line: lineOf(request.raw), sentMs: this.#options.clock.monotonicMs() };
     // The program may close a kept connection just when the request is sent. A long body cannot be sent twice.
     const begun = await ask(this.#kept).catch((first: unknown) =>
       (sent instanceof IncomingMessage ? Promise.reject(first as Error) : ask(this.#fresh)).catch(
@@ -165,13 +166,13 @@ class ProgramAnswers {
       ),
     );
     if (begun === null) {
-      health.heard(502, lineOf(request.raw));
+      health.heard({ ...asked, status: 502 });
       return sendWhole(reply, brokenOff(0));
     }
     const { response } = begun;
     let { body } = begun;
     const status = response.statusCode ?? 502;
-    if (await ends({ status, line: lineOf(request.raw) })) throw new Unanswered();
+    if (await ends({ ...asked, status })) throw new Unanswered();
     const headers = answerHeaders(response.headers, port);
     for (;;) {
       // Otherwise it may have read a mixture of two databases, or written to a file of which no mark knows.
@@ -261,6 +262,7 @@ class ProgramAnswers {
     };
     try {
       await ready().catch(notReceived);
+      const sentMs = this.#options.clock.monotonicMs();
       const beganMs = misplaced.begins(request.raw.headers["content-type"]);
       if (request.own === undefined) health.failedWrites.began(watched);
       const answer = await this.#ask(request, port, keepMs).catch(async (error: unknown): Promise<StoredAnswer> => {
@@ -271,7 +273,7 @@ class ProgramAnswers {
         return { ...brokenOff(keepMs), isStored: !isPart };
       });
       awaited = "other";
-      if (await ends({ status: answer.status, line: watched.line })) throw new Unanswered();
+      if (await ends({ status: answer.status, line: watched.line, sentMs })) throw new Unanswered();
       await scan();
       const hasWritten = await gate.answer(writer, { ...answer, request: watched.line });
       if (answer.status < 400) health.noted(hasWritten);

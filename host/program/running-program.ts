@@ -2,6 +2,7 @@ import { connect } from "node:net";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { AnswerGate } from "./answer-gate.ts";
 import type { MisplacedData } from "./process/misplaced-data.ts";
+import type { ServerAnswer } from "./process/failed-requests.ts";
 import type { ProgramHealth } from "./process/program-health.ts";
 import type { ProgramProcess } from "./process/program-process.ts";
 import type { FolderScanner } from "./scan/folder-scanner.ts";
@@ -12,7 +13,7 @@ export interface RunningProgram extends FolderScanner {
   readonly port: number;
   readonly gate: AnswerGate<StoredAnswer>;
   /** Whether the program ends. A broken connection may be the first sign of that, or the `answer` of a web server in front, so pass each one. */
-  readonly ends: (answer?: { readonly status: number; readonly line: string }) => Promise<boolean>;
+  readonly ends: (answer?: ServerAnswer) => Promise<boolean>;
   readonly health: Pick<ProgramHealth, "heard" | "noted" | "failedWrites">;
   readonly misplaced: Pick<MisplacedData, "begins" | "find">;
   /** Requests that are under way. */
@@ -50,7 +51,7 @@ export function endsOf(
   };
   return async (answer) => {
     if (answer !== undefined) {
-      health.heard(answer.status, answer.line);
+      health.heard(answer);
       return await endsFor(backends.judge(answer.status, health));
     }
     if (await Promise.race([ended.then(() => true), sleep(clock, END_MS).then(() => false)])) return true;

@@ -6,13 +6,14 @@ const ERROR_LINE =
 /** As php-fpm and nginx write it. The last two errors of php-fpm only follow from the first. */
 const SERVER_ERROR =
   /^\[[\w :-]+\] (?:ERROR|ALERT): (?!failed to (?:post process|load configuration)|FPM initialization)|^nginx: \[emerg\] /;
+const PYTHON_ERROR = /^[A-Za-z_][\w.<>]*(?::|$)/;
 /** Python names the outermost call first, so the last line counts. Node.js writes such a line above the error. */
 const ABOVE = [/^\s*File "(\/[^"]+)", line (\d+)/, /^(?:file:\/\/)?(\/[^\s:]+):(\d+)$/];
 /** Node.js and Go write the innermost call first, so the first line counts. */
 const BELOW = [/^\s+at (?:.*[( ])?(?:file:\/\/)?(\/[^():]+):(\d+):\d+\)?(?: \{)?$/, /^\t(\/[^\s:]+):(\d+)(?: |$)/];
 /** What stands below the message: the calls, what the process says at its end, and lines of a log. */
 const AFTER =
-  /^\s+(?:at|from|thrown in) |^(?:$|Stack trace:|#\d|goroutine \d|exit status|npm (?:error|ERR!)|Traceback |During handling |The above exception |Node\.js v|[[{}\d])|^\W*\w* ?\b(?:DEBUG|INFO|WARN|WARNING)\b/;
+  /^\s+(?:at|from|thrown in) |^(?:-*$|Stack trace:|#\d|goroutine \d|exit status|npm (?:error|ERR!)|Traceback |During handling |The above exception |Node\.js v|[[{}\d])|^\W*\w* ?\b(?:DEBUG|INFO|WARN|WARNING)\b/;
 /** Further lines of a message often say what to do. More of them would hide it. */
 const MAX_LINES = 9;
 const FOREIGN = /\/node_modules\/|\/(?:site|dist)-packages\/|\/lib\/python|\/usr\/(?:local\/)?go\//;
@@ -25,10 +26,13 @@ export class LastError {
   #above: string | null = null;
   /** Whether the next line may still belong to the message. */
   #isOpen = false;
+  /** Python ends a traceback with the error, whose name may be any. */
+  #isInTraceback = false;
 
   /** Returns whether the line begins an error. Further lines often say less, such as `Node.js v24.15.0`. */
   read(line: string): boolean {
-    const begins = ERROR_LINE.test(line) || SERVER_ERROR.test(line);
+    const begins = ERROR_LINE.test(line) || SERVER_ERROR.test(line) || (this.#isInTraceback && PYTHON_ERROR.test(line));
+    if (/^\S/.test(line)) this.#isInTraceback = line.startsWith("Traceback ");
     if (begins) [this.#lines, this.#isOpen, this.#place, this.#above] = [[line], true, this.#above, null];
     else if (this.#isOpen && !AFTER.test(line)) this.#lines.push(line.trim());
     else this.#isOpen = false;

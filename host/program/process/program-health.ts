@@ -8,6 +8,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import { KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
 import { FailedWrites } from "../../app/calls/failed-writes.ts";
+import { FailedRequests, type ServerAnswer } from "./failed-requests.ts";
 import { LastError } from "./last-error.ts";
 import type { ProgramFailures } from "./program-failures.ts";
 import { problemOfLine } from "./program-problem.ts";
@@ -26,9 +27,6 @@ const LINE_MS = 60_000;
 const MAX_LETTERS = 1000;
 const MAX_OUTPUT_LETTERS = 600;
 const SECOND_MS = 1000;
-const PRINTED_MS = 100;
-/** The log names so many failed requests a second. */
-const MAX_FAILED = 10;
 /** A failure after a longer time has nothing to do with the one before. */
 const SERIES_MS = 60_000;
 /** A program that went on for so long after an error has probably not ended because of it. */
@@ -68,9 +66,7 @@ export class ProgramHealth {
   #idleWrites: number | null = 0;
   /** How many requests of clients it has answered. */
   answers = 0;
-  readonly #failed: { readonly status: number; readonly line: string; readonly atMs: number }[] = [];
-  /** When the log last named a failed request. */
-  #toldMs = Number.NEGATIVE_INFINITY;
+  readonly #failedRequests: FailedRequests;
   readonly failedWrites: FailedWrites;
   /** The requests under way at a program whose own code has answered nobody yet; `null`: it has. */
   #unanswered: ReadonlySet<unknown> | null = null;
@@ -84,6 +80,7 @@ export class ProgramHealth {
     this.#options = options;
     this.#startedMs = options.clock.monotonicMs();
     this.failedWrites = new FailedWrites(options.clock);
+    this.#failedRequests = new FailedRequests(options.clock, options.log);
     this.#backoff = new RestartBackoff(options.clock, WORKER_BACKOFF);
   }
 
@@ -238,28 +235,10 @@ export class ProgramHealth {
   }
 
   /** Call it for each answer to a client. */
-  heard(status: number, line: string): void {
-    const { clock } = this.#options;
-    const nowMs = clock.monotonicMs();
+  heard(answer: ServerAnswer): void {
     this.answers += 1;
     this.#unanswered = null;
-    if (status < 500 || this.#failed.length >= MAX_FAILED) return;
-    if (this.#failed.push({ status, line, atMs: nowMs }) > 1) return;
-    // Many programs print the error after their answer.
-    clock.after(Math.max(PRINTED_MS, this.#toldMs + SECOND_MS - nowMs), () => this.#tellFailed());
-  }
-
-  /** The output does not say to which request an error belongs, so only a single failure gets the error of its moment. */
-  #tellFailed(): void {
-    const failed = this.#failed.splice(0);
-    this.#toldMs = this.#options.clock.monotonicMs();
-    for (const [line, { status, atMs }] of new Map(failed.map((one) => [one.line, one]))) {
-      const isOwn = failed.length === 1 && this.#errorMs !== null && Math.abs(this.#errorMs - atMs) <= PRINTED_MS;
-      const error = isOwn ? this.#error.text : null;
-      const [method, path] = line.split(" ");
-      const reason = `status ${status}. ${error === null ? "The log of the host has what the server printed" : `The last error of the server: ${error}`}`;
-      this.#options.log.warn({ method, path, reason }, "a request failed");
-    }
+    this.#failedRequests.heard(answer);
   }
 
   /** Notes a good answer to a request that may write: whether the data of the program has changed meanwhile. */
@@ -274,7 +253,10 @@ export class ProgramHealth {
     if (OF_PROBE.test(line)) return;
     this.#lastLine = stripVTControlCharacters(line);
     this.#outputMs = this.#options.clock.monotonicMs();
-    if (this.#error.read(line)) this.#errorMs = this.#options.clock.monotonicMs();
+    const begins = this.#error.read(line);
+    if (begins) this.#errorMs = this.#outputMs;
+    const { text } = this.#error;
+    if (text !== null) this.#failedRequests.printed(text, begins);
     const problem = problemOfLine(line);
     if (problem !== null) this.found(problem, LINE_MS);
   };

@@ -226,7 +226,7 @@ test("a program that fails each write has a problem, also if it answers reads, u
   for (let count = 0; count < 20; count += 1) {
     expect(health.problem).toBeNull();
     health.failedWrites.heard(request, { status: 500, write: "none" });
-    health.heard(200, "GET /");
+    answer("GET /", 200);
     health.failedWrites.heard(request, { status: 401, write: "none" });
   }
   health.found("the database is locked", 1000);
@@ -235,18 +235,52 @@ test("a program that fails each write has a problem, also if it answers reads, u
   expect(health.problem).toBe("the database is locked");
 });
 
-test("the log names a failed request with the error that the program prints after it, unless several have failed", async () => {
-  const told: unknown[] = [];
-  const log = { ...silent, warn: (fields: unknown) => void told.push(fields) };
+/** Returns the reasons in the log, a second after `run`. */
+async function toldAfter(run: () => unknown): Promise<readonly string[]> {
+  const told: string[] = [];
+  const log = { ...silent, warn: (fields: unknown) => void told.push(Object.values(fields as object).join(" ")) };
   health = new ProgramHealth({ clock, log, failures: new ProgramFailures(clock) });
-  for (const status of [404, 500]) health.heard(status, "POST /orders");
-  health.onLine("TypeError: no customer");
+  await run();
   await clock.pass(1000);
-  const reason = "status 500. The last error of the server: TypeError: no customer";
-  expect(told.splice(0)).toEqual([{ method: "POST", path: "/orders", reason }]);
-  for (const line of ["GET /a", "GET /b", "GET /b"]) health.heard(500, line);
-  health.onLine("TypeError: of one of them");
-  await clock.pass(1000);
-  expect(told).toMatchObject([{ path: "/a" }, { path: "/b" }]);
-  expect(JSON.stringify(told)).not.toContain("TypeError");
+  return told;
+}
+
+const answer = (line: string, status = 500, sentMs = clock.monotonicMs()): void =>
+  health.heard({ status, line, sentMs });
+
+test("the log names a failed request with the error that the program prints after it", async () => {
+  const told = await toldAfter(() => {
+    for (const status of [404, 500]) answer("POST /orders", status);
+    health.onLine("TypeError: no customer");
+  });
+  expect(told).toEqual(["POST /orders status 500. The last error of the server: TypeError: no customer"]);
+});
+
+test("the log blames no error on one of several requests that fail together", async () => {
+  const told = await toldAfter(() => {
+    for (const line of ["GET /a", "GET /b", "GET /b"]) answer(line);
+    health.onLine("TypeError: x");
+  });
+  const reason = "status 500. Other requests failed with it. Errors of any of them: TypeError: x";
+  expect(told).toEqual([`GET /a ${reason}`, `GET /b ${reason}`]);
+});
+
+test("the log leaves out an error from before the request", async () => {
+  const told = await toldAfter(async () => {
+    health.onLine("Error: mail is down");
+    await clock.pass(1);
+    answer("GET /a");
+  });
+  expect(told).toEqual([expect.not.stringContaining("mail")]);
+});
+
+test("the log names the exception with which a Python server has broken a request off", async () => {
+  const told = await toldAfter(async () => {
+    const sentMs = clock.monotonicMs();
+    const lines = ["Traceback (most recent call last):", '  File "/srv/s.py", line 9', "OutOfStock: chair", "------"];
+    for (const line of lines) health.onLine(line);
+    await clock.pass(500);
+    answer("GET /a", 502, sentMs);
+  });
+  expect(told).toEqual(["GET /a status 502. The last error of the server: OutOfStock: chair (/srv/s.py:9)"]);
 });
