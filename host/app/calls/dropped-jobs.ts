@@ -92,26 +92,32 @@ let lookups = 0;
 /** Statements whose second run changes something again. */
 const ADDS = /^\s*insert\s+into\b(?![\s\S]*\b(?:on\s+conflict|not\s+exists)\b)|\b(\w+)\s*=\s*\1\s*(?:[+-]|\|\|)/i;
 
-/** Call it for each write in a job. `callee`: the function that the job has called. */
+interface JobCaller extends Pick<Maker, "callee"> {
+  /** Whether the job has asked for its token. Otherwise a variable of that name is something else. */
+  readonly hasToken: boolean;
+}
+
+/** Call it for each write in a job. */
 export function findRepeatedStatement(
   key: string | null,
   statements: readonly unknown[],
-  callee: Maker["callee"],
+  { callee, hasToken }: JobCaller,
 ): void {
   const sql = statements
     .map((one): unknown => (Array.isArray(one) ? one[0] : one))
     .find((one) => typeof one === "string" && ADDS.test(one));
   if (typeof sql !== "string") return;
   const place = unjudgedPlace(callee);
-  if (place === undefined || (key !== null && (place === null || !differsEachAttempt(sourceOfKey(place))))) return;
+  if (place === undefined || (key !== null && (place === null || !differsEachAttempt(sourceOfKey(place), hasToken))))
+    return;
   const reason = "pass the statement to complete, which takes effect once";
   tellOnce({ place, reason, kind: "repeated" });
 }
 
-/** Call it for each step. `callee`: the function that the job has called. */
-export function findRepeatedStep(name: string, callee: Maker["callee"]): void {
+/** Call it for each step. */
+export function findRepeatedStep(name: string, { callee, hasToken }: JobCaller): void {
   const place = /\d/.test(name) ? unjudgedPlace(callee) : null;
-  if (place && differsEachAttempt(sourceOfKey(place, "step")))
+  if (place && differsEachAttempt(sourceOfKey(place, "step"), hasToken))
     tellOnce({ place, reason: "give it the same name in each attempt", kind: "step" });
 }
 
@@ -126,8 +132,8 @@ function unjudgedPlace(callee: Maker["callee"]): string | null | undefined {
 }
 
 /** The word "token" in a text is no value. */
-const differsEachAttempt = (source: string): boolean =>
-  MAKES_NEW.test(source) || /(?:^|[{(+])\s*(?:job\.)?token\b/.test(source);
+const differsEachAttempt = (source: string, hasToken: boolean): boolean =>
+  MAKES_NEW.test(source) || (hasToken && /(?:^|[{(+])\s*(?:job\.)?token\b/.test(source));
 
 export function tellOnce(found: DroppedJob): void {
   const watch = shared[KEY];

@@ -18,6 +18,8 @@ export interface JobCallsOptions {
 export class JobCalls {
   /** The pool for the job. */
   readonly pool: WorkerPool;
+  /** Whether the job has asked for its token. */
+  hasToken = false;
   readonly #calls: PoolCalls;
   readonly #traces = new Map<unknown, CallTrace>();
   #slip: Slip | null = null;
@@ -30,7 +32,7 @@ export class JobCalls {
     this.#calls = new PoolCalls({ tell, isOver });
     const read: WorkerPool["read"] = (...call) => this.track("pool.read", read, () => pool.read(...call));
     const write: WorkerPool["write"] = (key, ...statements) => {
-      findRepeatedStatement(key, statements, write);
+      findRepeatedStatement(key, statements, { callee: write, hasToken: this.hasToken });
       return this.track("pool.write", write, () => pool.write(key, ...statements));
     };
     this.pool = { id: pool.id, read, write };

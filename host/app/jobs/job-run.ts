@@ -117,17 +117,21 @@ export class JobRun {
     const { id, name, data, token } = this.claim;
     // Most jobs never ask for it, and it costs more than the rest of an attempt.
     const signalNow = (): AbortSignal => (this.#signal ??= AbortSignal.any([signal, over]));
+    const { calls } = this;
     const job: RunningJob = {
       id,
       name,
       data,
-      token,
-      pool: this.calls.pool,
+      get token() {
+        calls.hasToken = true;
+        return token;
+      },
+      pool: calls.pool,
       get signal() {
         return signalNow();
       },
       step: (title, work) => {
-        findRepeatedStep(title, job.step);
+        findRepeatedStep(title, { callee: job.step, hasToken: calls.hasToken });
         return this.calls.track("step", job.step, () => this.#step(title, work));
       },
       complete: (...statements) => {

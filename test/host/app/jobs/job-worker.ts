@@ -23,7 +23,13 @@ export default runJobs({
     },
     concurrency: 1,
   },
-  stamped: { run: async ({ step }) => void (await step(`charge ${Date.now()}`, () => 1)) },
+  stamped: {
+    run: async ({ step }) => {
+      // No slip: this is the token of a device.
+      for (const token of ["d1"]) await step(`push ${token}`, () => 1);
+      await step(`charge ${Date.now()}`, () => 1);
+    },
+  },
   blind: { run: async ({ pool }) => void pool.read("local", "select 1") },
   keyless: { run: async ({ id, pool }) => void (await pool.write(null, ["insert into effect (job) select ?", id])) },
   count: { run: ({ id, complete }: RunningJob) => complete(effect(id)), concurrency: 16 },
