@@ -96,12 +96,15 @@ const WRITTEN_MS = 60;
 function withOtherContent(changed: (path: string) => void, clock: Clock): (path: string) => void {
   const hashes = new Map<string, string>();
   const deleted = new Set<string>();
+  let changedMs = 0;
   return (path) =>
     void clock.after(WRITTEN_MS, () => {
       const text = withoutTimeStamps(linesIn(path).join("\n"), clock.wallMs());
-      if (text === "" ? deleted.has(path) : hashes.get(path) === sha256(text)) return;
+      const mayBuild = clock.monotonicMs() - changedMs < BUILD_S * 1000;
+      if (text === "" ? mayBuild && deleted.has(path) : hashes.get(path) === sha256(text)) return;
       if (text === "") deleted.add(path);
       hashes.set(path, sha256(text));
+      changedMs = clock.monotonicMs();
       changed(path);
     });
 }
