@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { noteCaller, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
-import { noteFailure, type FailureOwner } from "./unhandled-failures.ts";
+import { forgiveOwnErrors, noteFailure, type FailureOwner } from "./unhandled-failures.ts";
 
 /** A call that was not awaited. */
 export interface Slip {
@@ -74,6 +74,13 @@ export class PoolCalls {
     return storage.getStore() ?? null;
   }
 
+  /** A helper without `await` may throw an error of its own after its write. */
+  static readonly #presentOwner = (): FailureOwner | undefined => {
+    const calls = storage.getStore();
+    if (calls === undefined || !calls.#hasBegun) return undefined;
+    return calls.#ownerOf({ call: "code of the application", trace: null, isOwn: false }, null);
+  };
+
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
   static apart<Result>(run: () => Result): Result {
     return storage.exit(run);
@@ -91,6 +98,7 @@ export class PoolCalls {
 
   /** Code that `run` starts belongs to these calls, also later. */
   enter<Result>(run: () => Result): Result {
+    forgiveOwnErrors(PoolCalls.#presentOwner);
     return storage.run(this, run);
   }
 
@@ -178,7 +186,7 @@ export class PoolCalls {
     }
   }
 
-  #ownerOf({ call, trace }: Running, own: Promise<unknown>): FailureOwner {
+  #ownerOf({ call, trace }: Running, own: Promise<unknown> | null): FailureOwner {
     return {
       unhandled: (promise, error) => {
         const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error }, isAwaited: promise !== own };

@@ -1,9 +1,11 @@
 /**
  * Finds failures of the pool that nobody handles, because an application forgot an `await`. Node.js would end the process
- * for each, and so the primary. Every other unhandled error keeps the meaning that Node.js gives it.
+ * for each, and so the primary. The same goes for what the application throws in a request that has called the pool.
+ * Every other unhandled error keeps the meaning that Node.js gives it.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { isHotspareError } from "../../../shared/errors.ts";
+import { placeInApplication } from "../../../shared/runtime/application-place.ts";
 
 /** The request or job to which a failed call belongs. */
 export interface FailureOwner {
@@ -17,6 +19,8 @@ interface KnownFailures {
   readonly promises: WeakMap<Promise<unknown>, FailureOwner>;
   /** `null`: several calls have failed with this error. */
   readonly errors: WeakMap<object, FailureOwner | null>;
+  /** Returns the owner of the code that runs at present. */
+  present?: () => FailureOwner | undefined;
 }
 
 /** An application may bring its own copy of this module. Two listeners would each leave an error to the other. */
@@ -41,12 +45,22 @@ export function noteError(error: unknown, owner: FailureOwner): void {
   errors.set(error, known === undefined || known === owner ? owner : null);
 }
 
+/** Node.js reports an unhandled failure in the context in which it has happened, so `present` finds its request. */
+export function forgiveOwnErrors(present: () => FailureOwner | undefined): void {
+  (place[KEY] ??= watchProcess()).present = present;
+}
+
+/** Code of Hotspare may run in that context, too. It throws only errors, and its faults must end the process. */
+const ownerOfOwn = (error: unknown): FailureOwner | undefined =>
+  error instanceof Error && placeInApplication(error) === null ? undefined : place[KEY]?.present?.();
+
 function watchProcess(): KnownFailures {
   const promises = new WeakMap<Promise<unknown>, FailureOwner>();
   const errors = new WeakMap<object, FailureOwner | null>();
   const reported = new WeakMap<Promise<unknown>, FailureOwner>();
   const listener = (error: unknown, promise: Promise<unknown>): void => {
-    const owner = promises.get(promise) ?? ownerOf(error, errors);
+    const known = promises.get(promise) ?? ownerOf(error, errors);
+    const owner = known === undefined ? ownerOfOwn(error) : known;
     if (owner === undefined) return void asUsual(error, listener);
     if (owner === null) return;
     reported.set(promise, owner);

@@ -119,9 +119,10 @@ it.each([
   "an error for which the application's own handler gives %s has %i line in the log",
   async (status, count) => {
     const handles: App = (app) => {
-      app.setErrorHandler((error, _, reply) =>
-        status === "throws" ? Promise.reject(error) : reply.code(status).send("sorry"),
-      );
+      app.setErrorHandler((error, _, reply) => {
+        if (status === "throws") throw error;
+        return reply.code(status).send("sorry");
+      });
       app.get("/bug", () => Promise.reject(new Error("a bug")));
     };
     const app = { name: "test", register: handles, schema: [] };

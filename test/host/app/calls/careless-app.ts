@@ -344,6 +344,14 @@ export default (async (app, { pool }) => {
     reply.raw.once("close", () => events.emit("order"));
     return "ok";
   });
+  app.post("/sold-out", async (request) => {
+    void pool.write(request, () => null).then(() => Promise.reject(new Error("sold out")));
+    return "ok";
+  });
+  app.post("/own-text", async (request) => {
+    void pool.write(request, () => null).then(() => Promise.reject("sold out"));
+    return "ok";
+  });
   app.post("/own-error", async () => {
     void Promise.reject(new Error("an error of its own"));
     return "ok";

@@ -406,6 +406,13 @@ it("a write commits if its async functions have ended, or have nothing to do wit
   expect(await names()).toEqual(expect.arrayContaining(["one", "two", "beside a promise"]));
 });
 
+it("what a helper without `await` throws after its write fails the request, and ends no host", async () => {
+  expect([await post("/sold-out"), await post("/own-text")]).toEqual(["500", "500"]);
+  await until(() => missing().length === 2);
+  expect(missing()[0]?.place).toContain(placeOf("/sold-out", "sold out"));
+  expect(host.exitCode).toBeNull();
+});
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/own-error").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
