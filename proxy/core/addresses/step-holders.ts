@@ -37,7 +37,7 @@ import {
   type Prospect,
   type Writer,
 } from "./holder-state.ts";
-import { isWitnessed, withWitnessed } from "./witnesses.ts";
+import { isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
   | { readonly type: "tick" }
@@ -314,7 +314,8 @@ function claimsOf(
       const holder = present.get(address);
       if (holder?.id !== self || isDropped) continue;
       const hasRival = state.rivalMs >= state.routedMs - UNROUTED_MS;
-      if (hearsAll || !yieldsUnheard(holder, wanted.get(address), hasRival)) claims.set(address, own);
+      const yields = isReplaced(state, address) || yieldsUnheard(holder, wanted.get(address), hasRival);
+      if (hearsAll || !yields) claims.set(address, own);
       continue;
     }
     const takes = wanted.get(address)?.id === self || (move?.address === address && move.to.id === self);

@@ -97,3 +97,15 @@ it.each([1, 2, 3, 4, 5])(
     expect(world.layout()).toEqual([[SECOND]]);
   },
 );
+
+it("a holder without a host yields to an unheard successor, also if the proxy between them cannot have the address", () => {
+  const world = settled();
+  world.change(world.ids[2]!, { able: [] });
+  world.apart = new Set([FIRST, SECOND]);
+  world.change(FIRST, { routed: false, serves: false });
+  world.run(3000);
+  expect(world.layout()).toEqual([[SECOND]]);
+  const before = world.takeovers.length;
+  world.run(60_000);
+  expect([world.layout(), world.takeovers.length]).toEqual([[[SECOND]], before]);
+});
