@@ -2,7 +2,7 @@
 
 /** As Node.js, Python, Java, PHP, Ruby, Go and npm write it. */
 const ERROR_LINE =
-  /^(?:Uncaught |PHP )?[\w.:]*(?:Error|Exception|Fatal error|Parse error)\b.*:|^\S+:\d+:in .+Error\)|^panic: |^npm (?:error|ERR!) (?:Missing script|enoent Could not|could not determine)/;
+  /^(?:Uncaught |(?:\[[^\]]+\] )?PHP )?[\w.:]*(?:Error|Exception|Fatal error|Parse error)\b.*:|^\S+:\d+:in .+Error\)|^panic: |^npm (?:error|ERR!) (?:Missing script|enoent Could not|could not determine)/;
 /** As php-fpm and nginx write it. The last two errors of php-fpm only follow from the first. */
 const SERVER_ERROR =
   /^\[[\w :-]+\] (?:ERROR|ALERT): (?!failed to (?:post process|load configuration)|FPM initialization)|^nginx: \[emerg\] /;

@@ -284,3 +284,12 @@ test("the log names the exception with which a Python server has broken a reques
   });
   expect(told).toEqual(["GET /a status 502. The last error of the server: OutOfStock: chair (/srv/s.py:9)"]);
 });
+
+test("the log names an error of the server that is built into PHP", async () => {
+  const error = "[Tue Dec 29 03:34:39 2026] PHP Fatal error:  Uncaught Error: nope in /srv/index.php:3";
+  const told = await toldAfter(() => {
+    health.onLine(error);
+    answer("GET /");
+  });
+  expect(told).toEqual([expect.stringContaining(error)]);
+});

@@ -406,7 +406,7 @@ it("a write commits if its async functions have ended, or have nothing to do wit
   expect(await names()).toEqual(expect.arrayContaining(["one", "two", "beside a promise"]));
 });
 
-it("what a helper without `await` throws after its write fails the request, and ends no host", async () => {
+it("a helper without `await` that throws after its write fails the request, and ends no host", async () => {
   expect([await post("/sold-out"), await post("/own-text")]).toEqual(["500", "500"]);
   await until(() => missing().length === 2);
   expect(missing()[0]?.place).toContain(placeOf("/sold-out", "sold out"));
