@@ -57,7 +57,7 @@ export function requireApp({ file, pools }: Config, app: string | undefined): vo
   // A pool that has begun with `spaces` refuses every other application.
   const correct =
     found === "spaces" || found === "a server"
-      ? `to leave the data of ${found} behind, write pools: [{ id: app, app: ${JSON.stringify(wanted)} }] there`
+      ? `to leave the data of ${found} behind, write pools: [{ id: app, app: ${JSON.stringify(wanted)} }] there. If you have imported this application's data, keep the id of that pool`
       : "correct `app` there if it is wrong";
   const reason = `${file} runs ${found}, not ${wanted}: ${correct}. Otherwise make a cluster in another folder, or give the application a pool of its own in this file`;
   throw new HotspareError("HS_USAGE", { reason });

@@ -130,7 +130,15 @@ function switchOfTls({ config, status }: DoctorFacts, { proxies }: JudgedView): 
 /** A change that waits for a restart needs no person at once, so only the doctor names it. */
 const restarts = ({ hosts, proxies }: JudgedView): readonly FindingLine[] =>
   [...hosts, ...proxies].flatMap(({ id, pendingRestart: keys = [] }) =>
-    keys.length === 0 ? [] : [warning(SUBJECT, `${id} needs a restart for ${keys.join(", ")}`, `restart ${id}`)],
+    keys.length === 0
+      ? []
+      : [
+          warning(
+            SUBJECT,
+            `${id} needs a restart for ${keys.join(", ")}`,
+            `restart ${id}, once hotspare simulate --kill ${id} shows that all pools would be served`,
+          ),
+        ],
   );
 
 /** All loopback names mean the same machine. */
