@@ -25,7 +25,13 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
-/** The same for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */
+/** Whether Hotspare cannot have thrown it. Errors of `fetch` name no file; those of the system, which have a code, may be anybody's. */
+export const isOfApplication = (error: unknown): boolean =>
+  !(error instanceof Error) ||
+  placeInApplication(error) !== null ||
+  (placesOf(error).length === 0 && !("code" in error));
+
+/** Like `placeInApplication`, for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */
 export function placeOfCrash(error: unknown): string | null {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   if (code === "ERR_SQLITE_ERROR" || code === "HS_WRITE_MISUSE") return nearestPlace(error);

@@ -6,12 +6,16 @@ export const schema = spacesSchema;
 
 type Misdeed = "loop" | "crash" | "reject" | "exit" | "hog";
 
+/** Belongs to no request, whose failures the host would forgive. */
+const task = Promise.withResolvers<void>();
+void task.promise.then(() => Promise.reject(new Error("nobody catches this")));
+
 const MISDEEDS: Readonly<Record<Misdeed, () => void>> = {
   loop: () => {
     for (;;);
   },
   crash: () => void setImmediate(() => throwOne()),
-  reject: () => void Promise.reject(new Error("nobody catches this")),
+  reject: () => task.resolve(),
   exit: () => process.exit(3),
   hog: () => hog([]),
 };

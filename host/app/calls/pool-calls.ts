@@ -74,10 +74,10 @@ export class PoolCalls {
     return storage.getStore() ?? null;
   }
 
-  /** A helper without `await` may throw an error of its own after its write. */
+  /** A helper without `await` may throw an error of its own, before or after its write. */
   static readonly #presentOwner = (): FailureOwner | undefined => {
     const calls = storage.getStore();
-    if (calls === undefined || !calls.#hasBegun) return undefined;
+    if (calls === undefined) return undefined;
     return calls.#ownerOf({ call: "code of the application", trace: null, isOwn: false }, null);
   };
 
@@ -130,7 +130,9 @@ export class PoolCalls {
     if (!this.#hasBegun) this.#options.onFirst?.();
     this.#hasBegun = true;
     const running: Running = { call, trace, isOwn };
-    const result = this.#run(running, run, () => promise);
+    // With `await` the code would not have come so far: the failure may be a check of the client's rights.
+    const failure = call === "pool.write" ? this.#slips.values().next().value?.failure : null;
+    const result = this.#run(running, failure ? () => Promise.reject(failure.error as Error) : run, () => promise);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
     return promise;
   }

@@ -1,11 +1,11 @@
 /**
  * Finds failures of the pool that nobody handles, because an application forgot an `await`. Node.js would end the process
- * for each, and so the primary. The same goes for what the application throws in a request that has called the pool.
+ * for each, and so the primary. The same goes for what the application throws in a request.
  * Every other unhandled error keeps the meaning that Node.js gives it.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { isHotspareError } from "../../../shared/errors.ts";
-import { placeInApplication } from "../../../shared/runtime/application-place.ts";
+import { isOfApplication } from "../../../shared/runtime/application-place.ts";
 
 /** The request or job to which a failed call belongs. */
 export interface FailureOwner {
@@ -50,9 +50,9 @@ export function forgiveOwnErrors(present: () => FailureOwner | undefined): void 
   (place[KEY] ??= watchProcess()).present = present;
 }
 
-/** Code of Hotspare may run in that context, too. It throws only errors, and its faults must end the process. */
+/** Code of Hotspare may run in that context, too, and its faults must end the process. */
 const ownerOfOwn = (error: unknown): FailureOwner | undefined =>
-  error instanceof Error && placeInApplication(error) === null ? undefined : place[KEY]?.present?.();
+  isOfApplication(error) ? place[KEY]?.present?.() : undefined;
 
 function watchProcess(): KnownFailures {
   const promises = new WeakMap<Promise<unknown>, FailureOwner>();

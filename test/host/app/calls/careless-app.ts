@@ -352,6 +352,12 @@ export default (async (app, { pool }) => {
     void pool.write(request, () => null).then(() => Promise.reject("sold out"));
     return "ok";
   });
+  app.post("/lost-fetch", async () => void new Response("<html>").json());
+  app.post("/unchecked", async (request) => {
+    void Promise.reject(Object.assign(new Error("who are you"), { statusCode: 401 }));
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    await pool.write(request, (db) => void db.prepare("insert into t (name) values ('intruder')").run());
+  });
   app.post("/own-error", async () => {
     void Promise.reject(new Error("an error of its own"));
     return "ok";

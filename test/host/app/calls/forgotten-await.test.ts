@@ -413,8 +413,22 @@ it("a helper without `await` that throws after its write fails the request, and 
   expect(host.exitCode).toBeNull();
 });
 
+it.each(["/own-error", "/lost-fetch"])(
+  "a helper without `await` that fails before any call ends no host: %s",
+  async (path) => {
+    await post(path);
+    await until(() => missing().length === 1);
+    expect(await names()).toContain("good");
+  },
+);
+
+it("a write does not begin after a check without `await` has failed", async () => {
+  expect(await post("/unchecked")).toBe("401");
+  expect(await names()).not.toContain("intruder");
+});
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
-  await post("/own-error").catch(() => undefined);
+  await post("/lost-promise").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
   expect(host.exitCode).toBe(70);
   expect(errors.join("\n")).toContain("(HS_APP_CRASHED)");
