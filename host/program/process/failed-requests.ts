@@ -23,6 +23,8 @@ export class FailedRequests {
   readonly #failed: (ServerAnswer & { readonly untilMs: number })[] = [];
   /** The newest ones, oldest first. */
   readonly #errors: { readonly atMs: number; text: string }[] = [];
+  /** Of the last request that the log has named. */
+  #lastUntilMs = Number.NEGATIVE_INFINITY;
   #toldMs = Number.NEGATIVE_INFINITY;
 
   constructor(clock: Clock, log: Pick<FastifyBaseLogger, "warn">) {
@@ -49,10 +51,13 @@ export class FailedRequests {
     this.#toldMs = this.#clock.monotonicMs();
     for (const [line, { status, sentMs, untilMs }] of new Map(failed.map((one) => [one.line, one]))) {
       const errors = this.#errors.filter(({ atMs }) => atMs >= sentMs && atMs <= untilMs).map(({ text }) => text);
-      const isAlone = failed.every((one) => one.line === line || one.untilMs < sentMs || one.sentMs > untilMs);
+      const isAlone =
+        this.#lastUntilMs < sentMs &&
+        failed.every((one) => one.line === line || one.untilMs < sentMs || one.sentMs > untilMs);
       const [method, path] = line.split(" ");
       this.#log.warn({ method, path, reason: `status ${status}. ${errorsText(errors, isAlone)}` }, "a request failed");
     }
+    this.#lastUntilMs = failed.at(-1)?.untilMs ?? this.#lastUntilMs;
   }
 }
 

@@ -1,4 +1,5 @@
 /** Finds in the output of a program its last error, and the place in the program's own code that it names beside it. */
+import { parseJson } from "../../../shared/versioned-json.ts";
 
 /** As Node.js, Python, Java, PHP, Ruby, Go and npm write it. */
 const ERROR_LINE =
@@ -6,6 +7,8 @@ const ERROR_LINE =
 /** As php-fpm and nginx write it. The last two errors of php-fpm only follow from the first. */
 const SERVER_ERROR =
   /^\[[\w :-]+\] (?:ERROR|ALERT): (?!failed to (?:post process|load configuration)|FPM initialization)|^nginx: \[emerg\] /;
+/** Node.js prints an error after the words of `console.error`, or in brackets if it has no stack. */
+const PRINTED_ERROR = /^(?:\[|[A-Za-z][^{"]{0,100} )(?:[A-Z]\w*)?Error: /;
 const PYTHON_ERROR = /^[A-Za-z_][\w.<>]*(?::|$)/;
 /** Python names the outermost call first, so the last line counts. Node.js writes such a line above the error. */
 const ABOVE = [/^\s*File "(\/[^"]+)", line (\d+)/, /^(?:file:\/\/)?(\/[^\s:]+):(\d+)$/];
@@ -31,7 +34,17 @@ export class LastError {
 
   /** Returns whether the line begins an error. Further lines often say less, such as `Node.js v24.15.0`. */
   read(line: string): boolean {
-    const begins = ERROR_LINE.test(line) || SERVER_ERROR.test(line) || (this.#isInTraceback && PYTHON_ERROR.test(line));
+    return linesOf(line)
+      .map((one) => this.#read(one))
+      .includes(true);
+  }
+
+  #read(line: string): boolean {
+    const begins =
+      ERROR_LINE.test(line) ||
+      SERVER_ERROR.test(line) ||
+      (!this.#isOpen && PRINTED_ERROR.test(line)) ||
+      (this.#isInTraceback && PYTHON_ERROR.test(line));
     if (/^\S/.test(line)) this.#isInTraceback = line.startsWith("Traceback ");
     if (begins) [this.#lines, this.#isOpen, this.#place, this.#above] = [[line], true, this.#above, null];
     else if (this.#isOpen && !AFTER.test(line)) this.#lines.push(line.trim());
@@ -52,6 +65,13 @@ export class LastError {
   clear(): void {
     [this.#lines, this.#place, this.#above, this.#isOpen] = [[], null, null, false];
   }
+}
+
+/** Pino, the logger of Fastify, has the whole stack in one line of JSON. */
+function linesOf(line: string): readonly string[] {
+  const fields = line.startsWith("{") && line.includes('"stack"') ? parseJson(line) : null;
+  const stack = (fields as { readonly err?: { readonly stack?: unknown } } | null)?.err?.stack;
+  return typeof stack === "string" ? stack.split("\n") : [line];
 }
 
 function placeIn(line: string, forms: readonly RegExp[]): string | null {

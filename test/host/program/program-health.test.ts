@@ -285,10 +285,14 @@ test("the log names the exception with which a Python server has broken a reques
   expect(told).toEqual(["GET /a status 502. The last error of the server: OutOfStock: chair (/srv/s.py:9)"]);
 });
 
-test("the log names an error of the server that is built into PHP", async () => {
-  const error = "[Tue Dec 29 03:34:39 2026] PHP Fatal error:  Uncaught Error: nope in /srv/index.php:3";
+test.each([
+  ["[Tue Dec 29 03:34:39 2026] PHP Fatal error:  Uncaught Error: nope in /srv/index.php:3", "index.php:3"],
+  ["Could not save: TypeError: no y", "TypeError: no y"],
+  ["[TypeError: fetch failed] {", "fetch failed"],
+  [JSON.stringify({ err: { stack: "TypeError: no y\n    at f (file:///srv/s.js:2:25)" } }), "no y (/srv/s.js:2)"],
+])("the log names the error of a server that prints %s", async (line, error) => {
   const told = await toldAfter(() => {
-    health.onLine(error);
+    health.onLine(line);
     answer("GET /");
   });
   expect(told).toEqual([expect.stringContaining(error)]);
