@@ -16,7 +16,7 @@ export function forecastDoubts({ hosts, proxies }: DoubtedCluster, killed: Reado
   const isLeft = ({ id }: Node): boolean => !killed.has(id);
   const stale = [...hosts, ...proxies].filter((node) => isLeft(node) && (node.pendingRestart ?? []).length > 0);
   const keys = [...new Set(stale.flatMap(({ pendingRestart }) => pendingRestart ?? []))];
-  const restarts = `restart ${stale.map(({ id }) => id).join(", ")} first: the forecast assumes the new ${keys.join(", ")}`;
+  const restarts = `the forecast assumes the new ${keys.join(", ")}, which ${stale.map(({ id }) => id).join(", ")} will use only after a restart`;
   return [
     ...(stale.length === 0 ? [] : [restarts]),
     ...proxies

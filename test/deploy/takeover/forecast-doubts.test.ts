@@ -14,7 +14,7 @@ const cluster = {
 
 test("a forecast names nodes that still use old settings, and a proxy that does not reach a host", () => {
   expect(forecastDoubts(cluster, new Set())).toEqual([
-    "restart host-a, proxy-2 first: the forecast assumes the new vault.members",
+    "the forecast assumes the new vault.members, which host-a, proxy-2 will use only after a restart",
     "requests at proxy-1 may fail all the same, because it sees otherwise: host-b is down",
   ]);
 });

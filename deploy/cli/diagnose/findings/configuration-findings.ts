@@ -105,7 +105,15 @@ function copies(facts: DoctorFacts): readonly FindingLine[] {
   const odd = oddCopy(config, known, writes);
   const text = `${others.join(", ")} run with another configuration than ${config.file}`;
   const links = { states: [trouble.configuration] };
-  if (odd === null) return [lastingError(SUBJECT, text, `restart ${others.join(", ")}`, links)];
+  if (odd === null)
+    return [
+      lastingError(
+        SUBJECT,
+        text,
+        `restart ${others.join(", ")}${others.length > 1 ? ", one after the other" : ""}`,
+        links,
+      ),
+    ];
   return [lastingError(SUBJECT, `${text}; ${odd.reason}`, odd.mend, links)];
 }
 

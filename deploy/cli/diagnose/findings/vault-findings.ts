@@ -61,7 +61,7 @@ function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly FindingLin
   const isOne = idle.length > 1 && isFolder(facts.config.vault.directory);
   const single = isOne ? vault.unconfigured.filter(({ hasData }) => hasData) : vault.unconfigured;
   const names = idle.map(({ pool }) => pool).join(", ");
-  const text = `the vault has ${idle.length} pools that no configuration has, and to which no client has written: ${names}`;
+  const text = `the vault has at least ${idle.length} pools that no configuration has, and to which no client has written: ${names}`;
   return [
     ...single.map((pool) => unconfigured(pool, vault, facts)),
     ...(isOne ? [warning(SUBJECT, text, "move their folders out of pools/ in the vault")] : []),
