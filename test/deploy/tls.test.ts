@@ -120,3 +120,11 @@ test.each([["status"], ["host", "--id", "host-a"], ["proxy", "--id", "proxy-1"]]
     expect(err).toMatch(/Cannot use \/absent\/node\.crt \(tls\.(?:admin|control)\.cert\): the file does not exist/);
   },
 );
+
+test("status asks a proxy that listens at 0.0.0.0 under a name that its certificate has", async () => {
+  const file = configOf(await admin(machine), yamlOf(machine));
+  const wildcard = 'gossip: "127.0.0.1:3", admin: "0.0.0.0';
+  writeFileSync(file, readFileSync(file, "utf8").replace('admin: "127.0.0.1', wildcard));
+  const { code, out } = await status(file);
+  expect([code, JSON.parse(out)]).toMatchObject([0, { proxies: [{ health: "up" }] }]);
+});

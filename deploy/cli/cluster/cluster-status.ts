@@ -19,7 +19,7 @@ import {
   type PoolStatus,
   type ProxyNodeStatus,
 } from "../../../proxy/status/status-view.ts";
-import { formatAddress, isLoopback, type Address } from "../../../shared/net/address.ts";
+import { formatAddress, isLoopback, isWildcard, type Address } from "../../../shared/net/address.ts";
 import { OF_PROXY } from "../../../proxy/status/reported-fields.ts";
 import { clusterView, type HeardHost, type SeenPool } from "../../../proxy/status/cluster-view.ts";
 import {
@@ -30,6 +30,7 @@ import {
 } from "../../../shared/formats/revisions/decisions.ts";
 import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { dialledProxies } from "./dialled-proxies.ts";
 import type { ClusterSnapshot } from "./cluster-client.ts";
 
 export const ONLY_THERE = "is only for its own machine";
@@ -88,7 +89,7 @@ const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPool
 /** Takes at most about three times the time-out of one request. */
 export async function clusterStatus(config: Config, asking: StatusQuery): Promise<ClusterStatus> {
   const answers = await Promise.all(
-    config.proxies.map(async ({ id, admin }) => ({ id, ...(await askProxy(config, { id, admin }, asking)) })),
+    dialledProxies(config).map(async ({ id, admin }) => ({ id, ...(await askProxy(config, { id, admin }, asking)) })),
   );
   const unheard = answers.flatMap(({ id, view }) => (view === null ? [id] : []));
   const hidden = await hiddenProxies(config, unheard, asking);
@@ -185,13 +186,18 @@ export async function hiddenProxies(
   unheard: readonly string[],
   { clock }: Pick<StatusQuery, "clock">,
 ): Promise<ReadonlyMap<string, string>> {
-  const silent = config.proxies.filter(({ id, admin }) => isLoopback(admin.host) && unheard.includes(id));
+  const silent = dialledProxies(config).filter(
+    ({ id, admin }) => (isLoopback(admin.host) || isWildcard(admin)) && unheard.includes(id),
+  );
   if (silent.length === 0) return new Map();
   const own = await nodesOnThisMachine({ ...config, hosts: [], proxies: silent }, thisMachine(clock));
   return new Map(
     silent
       .filter(({ id }) => !own.has(id))
-      .map(({ id, admin }) => [id, `its admin address ${formatAddress(admin)} ${ONLY_THERE}`]),
+      .map(({ id, admin }) => [
+        id,
+        `its admin address ${formatAddress(admin)}${isWildcard(admin) ? ", as commands dial it," : ""} ${ONLY_THERE}`,
+      ]),
   );
 }
 

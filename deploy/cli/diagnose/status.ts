@@ -120,6 +120,7 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
   const unserved = pools.find((pool) => !isAsWanted(pool));
   if (!unserved) {
     refuseUnheld(status);
+    refuseCutOffHolder(status);
     return refuseExpired(status);
   }
   const { id, state, trouble = null } = unserved;
@@ -143,6 +144,17 @@ function refuseUnheld({ addresses, pools, proxies, source }: ClusterStatus): voi
   const details = { what: "the cluster", address: unheld.ip, reason };
   const message = `No proxy can move the address ${unheld.ip}: ${strandedText(unheld.ip, proxies) ?? STILL_ROUTED}. Run hotspare doctor`;
   throw new HotspareError("HS_UNREACHABLE", details, unheld.on === null && source === "proxies" ? { message } : {});
+}
+
+/** Clients of a floating address get what its holder reaches, however well this machine's proxy is. */
+function refuseCutOffHolder({ addresses, pools, proxies }: ClusterStatus): void {
+  for (const { ip, holder, pool } of addresses) {
+    const differs = proxies.find(({ id }) => id === holder)?.differs ?? "";
+    const lost = pools.find(({ id, primary }) => (pool ?? id) === id && differs.includes(` ${primary} is down`));
+    if (lost === undefined) continue;
+    const reason = `${holder} has this address, but does not reach ${lost.primary}. Run hotspare doctor`;
+    throw new HotspareError("HS_UNREACHABLE", { what: `pool ${lost.id}`, address: ip, reason });
+  }
 }
 
 /** No client gets through if each proxy has such a certificate. One whose clock is wrong may only believe so. */

@@ -10,6 +10,7 @@ import type { CommandContext } from "../terminal/command.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import type { Address } from "../../../shared/net/address.ts";
 import { askNode } from "../cluster/ask-json.ts";
+import { dialledProxies } from "../cluster/dialled-proxies.ts";
 
 export interface SupportFile {
   readonly name: string;
@@ -94,7 +95,7 @@ function outputOf(program: string, args: readonly string[], { clock, env }: Comm
 function metricsFiles({ config, sockets }: SupportParts, context: CommandContext): readonly SupportFile[] {
   if (sockets === null) return [];
   const hosts = config.hosts.map(({ id, control }) => ({ id, address: control, by: sockets.control }));
-  const proxies = config.proxies.map(({ id, admin }) => ({ id, address: admin, by: sockets.admin }));
+  const proxies = dialledProxies(config).map(({ id, admin }) => ({ id, address: admin, by: sockets.admin }));
   return [...hosts, ...proxies].map(({ id, address, by }) => ({
     name: `metrics-${id}.txt`,
     collect: () => metrics(address, by, context),

@@ -6,6 +6,7 @@ import type { Config, ProxyConfig } from "../../../shared/config/settings/config
 import { DialingAgent } from "../../../shared/net/dialing-agent.ts";
 import type { Sockets } from "../../../shared/net/sockets.ts";
 import { askJson } from "../cluster/ask-json.ts";
+import { dialledProxies } from "../cluster/dialled-proxies.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { withClient } from "../cluster/with-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
@@ -52,7 +53,7 @@ const RETRY_MS = 1000;
  * other machines, and their past. The admin address needs no secret, works with 0.1.0, and can be followed.
  */
 export async function readProxyEvents(config: Config, admin: Sockets, context: CommandContext): Promise<ProxyEvents> {
-  const { proxies, cluster } = config;
+  const [proxies, { cluster }] = [dialledProxies(config), config];
   const none: ReadonlyMap<string, readonly Note[]> = new Map();
   const [answers, kept] = await Promise.all([
     Promise.all(proxies.map((proxy) => askProxy(proxy, cluster, { admin, clock: context.clock }))),

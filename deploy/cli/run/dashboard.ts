@@ -14,6 +14,7 @@ import { KeyRing } from "../../../shared/signature/key-ring.ts";
 import { ACTIONS_PATH } from "../../admin/person.ts";
 import { LINK_MS, SESSION_MS, writePass } from "../../admin/session.ts";
 import { askJson } from "../cluster/ask-json.ts";
+import { dialledProxies } from "../cluster/dialled-proxies.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { currentOperator } from "../cluster/current-operator.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
@@ -68,7 +69,7 @@ async function answeringProxy(
   { proxy }: DashboardOptions,
   context: CommandContext,
 ): Promise<ProxyConfig> {
-  const wanted = config.proxies.filter(({ id }) => proxy === undefined || id === proxy);
+  const wanted = dialledProxies(config).filter(({ id }) => proxy === undefined || id === proxy);
   if (wanted.length === 0) {
     const known = config.proxies.map(({ id }) => id).join(", ");
     throw new HotspareError("HS_USAGE", { reason: `${config.file} has no proxy ${proxy ?? ""}; it has ${known}` });

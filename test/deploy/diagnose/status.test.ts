@@ -252,6 +252,19 @@ describe("status", () => {
     expect(await statusWith(null, null)).toMatchObject({ code: 69, err: expect.stringContaining("still leads to") });
   });
 
+  test.each([
+    ["up", 0],
+    ["suspect", 0],
+    ["down", 69],
+  ])("sees that the primary is %s for the holder of an address, and ends with %i", async (health, code) => {
+    const addresses = [{ ip: "192.0.2.100/24", on: "eth0", pool: null, holder: "proxy-2", problem: null }];
+    const proxies = [{ id: "proxy-1" }, { id: "proxy-2", health: "up", agrees: false, sees: { "host-1": health } }];
+    const file = configOf([await proxy({}, { self: "proxy-1", addresses, proxies }), await nobody()], [1, 2]);
+    const elsewhere = 'admin: "0.0.0.0:$2", advertise: "192.0.2.7:8080", gossip: "192.0.2.7:8090"';
+    writeFileSync(file, readFileSync(file, "utf8").replace(/(id: proxy-2.*)admin: "[^:]*:(\d+)"/, `$1${elsewhere}`));
+    expect(await status(file)).toMatchObject({ code, out: expect.stringMatching(/proxy-2 +up/) });
+  });
+
   test("takes no proxy for another one, where admin addresses of several machines are on loopback", async () => {
     const first = (): Promise<number> => listener({ "/api/v1/status": { ...view(), self: "proxy-1" } });
     const { out } = await status(configOf([await first(), await first()], [1, 2]));
