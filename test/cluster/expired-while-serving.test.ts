@@ -178,3 +178,32 @@ test.each([
   await nodes.command("switchover", "--to", "host-a");
   expect(await put("third")).toBe(201);
 });
+
+test("a proxy that has never heard the primary, because of its certificate, lets another host take over", async () => {
+  const [old, next] = [new Authority("old CA"), new Authority("new CA")];
+  onTestFinished(() => void [old.remove(), next.remove()]);
+  const files = "{ cert: node.crt, key: node.key, ca: ca.crt }";
+  const nodes = await Nodes.make({
+    hosts: 2,
+    proxies: 1,
+    copies: true,
+    extra: `tls: { control: ${files}, data: ${files} }`,
+  });
+  onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+  const install = (id: string, authority: Authority): void => {
+    const { cert, key } = authority.issue("node");
+    for (const [name, file] of Object.entries({ "node.crt": cert, "node.key": key, "ca.crt": authority.ca }))
+      copyFileSync(file, join(nodes.folder, id, name));
+  };
+  for (const id of [...nodes.ids, "."]) install(id, old);
+  nodes.startAll();
+  const primary = await nodes.served();
+  const renewed = nodes.ids.filter((id) => id !== primary);
+  await Promise.all(renewed.map((id) => nodes.signal(id, "SIGKILL")));
+  for (const id of renewed) {
+    install(id, next);
+    nodes.start(id);
+  }
+  await until(async () => ![primary, null].includes(await nodes.primary().catch(() => null)));
+  expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT" })).status).toBe(201);
+});

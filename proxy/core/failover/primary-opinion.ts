@@ -121,13 +121,22 @@ function judgeServing(owner: HostHealth, hosts: Hosts, nowMs: number, settings: 
   if (stalledMs >= settings.storageMs && !hangs && others.some(isBetter))
     return { type: "sick", cause: "storage", troubleMs: nowMs - (stalledMs - settings.storageMs) };
   // Heartbeats use open connections, and go on while more and more requests find none.
-  const certificateMs = owner.expiredMs ?? owner.rejectedMs;
-  if (certificateMs !== null && others.some(({ expiredMs, rejectedMs }) => (expiredMs ?? rejectedMs) === null))
-    return { type: "sick", cause: "certificate", troubleMs: certificateMs };
+  const unusable = judgeCertificate(owner, hosts, settings);
+  if (unusable !== null) return unusable;
   const hasBetterClock = others.some((health) => !isHostQuarantined(health));
   return isHostQuarantined(owner) && hasBetterClock
     ? { type: "sick", cause: "clock", troubleMs: owner.distrustedMs ?? nowMs }
     : { type: "serving" };
+}
+
+/** Returns `null` unless requests fail for the certificate of the owner, and would not for that of another host. */
+function judgeCertificate(owner: HostHealth, hosts: Hosts, settings: FailoverSettings): PrimaryOpinion | null {
+  const troubleMs = owner.expiredMs ?? owner.rejectedMs;
+  const isBetter = (health: HostHealth): boolean =>
+    hasVault(health, settings) && (health.expiredMs ?? health.rejectedMs) === null;
+  return troubleMs !== null && [...hosts.values()].some(isBetter)
+    ? { type: "sick", cause: "certificate", troubleMs }
+    : null;
 }
 
 function judgeIdle(view: PoolView, owner: HostHealth, hosts: Hosts, at: At): PrimaryOpinion {
@@ -137,7 +146,8 @@ function judgeIdle(view: PoolView, owner: HostHealth, hosts: Hosts, at: At): Pri
   if (entry === null || isBehind(owner, view) || entry.role === "taking-over") {
     // It may reject only our messages, or have a wrong clock or key. That never means "down".
     const refusesUs = owner.verdict.type === "suspect" && owner.verdict.reason === "rejected";
-    if (refusesUs) return { type: "wait", untilMs: Number.POSITIVE_INFINITY };
+    if (refusesUs)
+      return judgeCertificate(owner, hosts, settings) ?? { type: "wait", untilMs: Number.POSITIVE_INFINITY };
     return lostWhenOverdue(sinceMs, nowMs, settings, { cause: "does not serve", isHard: false });
   }
   const cause = `not serving: ${entry.role}`;
