@@ -249,7 +249,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   fastify.addHook("onError", (request, _reply, error, done) => {
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
-    if (scope?.hasSlipped !== true) noteError(request, error);
+    if (scope?.isExplained !== true) noteError(request, error);
     // A handler that uses a promise in place of its result throws a TypeError, or refuses the request.
     if (scope !== null && (error instanceof TypeError || (error.statusCode ?? 500) < 500))
       slips.unused(scope.calls.unawaited, request);
@@ -260,7 +260,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
   fastify.setErrorHandler((error, request, reply) => {
     const scope = pool.scopeOf(request);
     scope?.recordError(error);
-    sendErrorResponse(error, request, reply, scope?.hasSlipped);
+    sendErrorResponse(error, request, reply, scope?.isExplained);
   });
   fastify.addHook("onSend", (request, reply, payload, done) => {
     const scope = pool.scopeOf(request);

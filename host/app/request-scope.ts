@@ -99,6 +99,11 @@ export class RequestScope {
     return this.#failure === null && !this.calls.isQuiet;
   }
 
+  /** Whether the log needs no line for what the handler throws: it has one, or the error only follows from a takeover. */
+  get isExplained(): boolean {
+    return this.hasSlipped || this.#failure !== null;
+  }
+
   /** The handler begins, and must not run again: from now on nobody can say that nothing happened. */
   beginOnce(): void {
     this.#mustNotRepeat = true;

@@ -25,11 +25,14 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
-/** Whether Hotspare cannot have thrown it. Errors of `fetch` name no file; those of the system, which have a code, may be anybody's. */
-export const isOfApplication = (error: unknown): boolean =>
-  !(error instanceof Error) ||
-  placeInApplication(error) !== null ||
-  (placesOf(error).length === 0 && !("code" in error));
+/** Errors of `fetch` and of a mail library name no file of the application. One of a disk that names none may be Hotspare's. */
+export function isOfApplication(error: unknown): boolean {
+  if (!(error instanceof Error) || placeInApplication(error) !== null) return true;
+  const places = placesOf(error);
+  if (places.length > 0) return !places.some(isOwn);
+  const { code, syscall } = error as NodeJS.ErrnoException;
+  return code === undefined || syscall === "connect" || syscall === "getaddrinfo";
+}
 
 /** Like `placeInApplication`, for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */
 export function placeOfCrash(error: unknown): string | null {

@@ -6,6 +6,7 @@ import { pino } from "pino";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { AppServer } from "../../../host/app/app-server.ts";
 import type { App } from "../../../host/app/app.ts";
+import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { FakePoolAccess } from "./http/fake-pool-access.ts";
@@ -132,3 +133,21 @@ it.each([
     expect(lines).toMatchObject(Array.from({ length: count }, () => ({ path: "/bug", err: { message: "a bug" } })));
   },
 );
+
+it("an error that the application makes of a takeover has no line in the log", async () => {
+  const access = new FakePoolAccess();
+  access.onWrite = () => Promise.reject(new HotspareError("HS_NOT_APPLIED"));
+  const wraps: App = (app, { pool }) =>
+    void app.post("/save", (asked) =>
+      pool.write(asked, () => null).catch(() => Promise.reject(new Error("cannot save"))),
+    );
+  const own = await AppServer.create({
+    access,
+    app: { name: "test", register: wraps, schema: [] },
+    clock: systemClock,
+    log,
+  });
+  const { body } = await own.fastify.inject({ method: "POST", url: "/save" });
+  await own.close();
+  expect([body, lines]).toEqual([expect.stringContaining("HS_NOT_APPLIED"), []]);
+});

@@ -2,6 +2,7 @@
 import { EventEmitter, once } from "node:events";
 import { createReadStream } from "node:fs";
 import { unlink } from "node:fs/promises";
+import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
@@ -352,6 +353,7 @@ export default (async (app, { pool }) => {
     void pool.write(request, () => null).then(() => Promise.reject("sold out"));
     return "ok";
   });
+  app.post("/lost-mail", async () => void new Promise((_, reject) => connect("/nowhere/mail").on("error", reject)));
   app.post("/lost-fetch", async () => void new Response("<html>").json());
   app.post("/unchecked", async (request) => {
     void Promise.reject(Object.assign(new Error("who are you"), { statusCode: 401 }));

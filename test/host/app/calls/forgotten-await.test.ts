@@ -413,7 +413,7 @@ it("a helper without `await` that throws after its write fails the request, and 
   expect(host.exitCode).toBeNull();
 });
 
-it.each(["/own-error", "/lost-fetch"])(
+it.each(["/own-error", "/lost-fetch", "/lost-mail"])(
   "a helper without `await` that fails before any call ends no host: %s",
   async (path) => {
     await post(path);
