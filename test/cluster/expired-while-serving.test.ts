@@ -207,3 +207,34 @@ test("a proxy that has never heard the primary, because of its certificate, lets
   await until(async () => ![primary, null].includes(await nodes.primary().catch(() => null)));
   expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT" })).status).toBe(201);
 });
+
+describeWith(["faketime"], "a proxy whose certificate expires before that of the primary", () => {
+  test("agrees to a takeover, for which the other proxy needs its vote", async () => {
+    const authority = new Authority("lasting CA", 90);
+    onTestFinished(() => authority.remove());
+    const clocks = new WallClocks();
+    onTestFinished(() => clocks.remove());
+    const placement = { ...ON_LOOPBACK, environment: (id: string) => clocks.environment(id) };
+    const files = `{ cert: node.crt, key: node.key, ca: "${authority.ca}" }`;
+    const extra = `tls: { control: ${files}, data: ${files} }`;
+    const nodes = await Nodes.make({ hosts: 2, proxies: 3, copies: true, placement, extra });
+    onTestFinished(() => nodes.end());
+    for (const [at, id] of [...nodes.ids, "."].entries()) {
+      const { cert, key } = authority.issue(`node-${at}`, { days: { "proxy-2": 15, "host-a": 30 }[id] ?? 60 });
+      copyFileSync(cert, join(nodes.folder, id, "node.crt"));
+      copyFileSync(key, join(nodes.folder, id, "node.key"));
+    }
+    nodes.startAll();
+    await until(async () => (await nodes.status().catch(() => null))?.pools[0]?.standbys.length === 1);
+    if ((await nodes.served()) !== "host-a") await nodes.command("switchover", "--to", "host-a");
+    await until(async () => (await nodes.primary()) === "host-a");
+    await nodes.signal("proxy-3", "SIGTERM");
+
+    for (const id of nodes.ids) clocks.move(id, 16 * DAY_S);
+    const seen = async (): Promise<string> => JSON.stringify(await nodes.status("proxy-2"));
+    await until(async () => (await seen()).includes("requests get no new connection to host-b"), { everyMs: 200 });
+    for (const id of nodes.ids) clocks.move(id, 31 * DAY_S);
+    await until(async () => (await nodes.primary()) === "host-b");
+    expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT" })).status).toBe(201);
+  });
+});

@@ -132,8 +132,9 @@ function judgeServing(owner: HostHealth, hosts: Hosts, nowMs: number, settings: 
 /** Returns `null` unless requests fail for the certificate of the owner, and would not for that of another host. */
 function judgeCertificate(owner: HostHealth, hosts: Hosts, settings: FailoverSettings): PrimaryOpinion | null {
   const troubleMs = owner.expiredMs ?? owner.rejectedMs;
+  // All hosts reject a proxy whose own certificate has expired. The other proxies may need its vote all the same.
   const isBetter = (health: HostHealth): boolean =>
-    hasVault(health, settings) && (health.expiredMs ?? health.rejectedMs) === null;
+    hasVault(health, settings) && health.expiredMs === null && (health.rejectedMs === null || owner.expiredMs !== null);
   return troubleMs !== null && [...hosts.values()].some(isBetter)
     ? { type: "sick", cause: "certificate", troubleMs }
     : null;
