@@ -35,7 +35,7 @@ export function serviceOf(
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: trusted > 0 && !isRefused,
     allRouted: allPoolsRouted(state) && isFit,
-    usedRouted: isFit && waitingPools(state).every((view) => routed.size > 0 && isNew(view, state.seenMs)),
+    usedRouted: isFit && waitingPools(state).every((view) => routed.size > 0 && isNew(view, state)),
     doubts: [...routed].some((host) => state.hosts.get(host)?.verdict.type === "suspect"),
     writer,
     prospect: isRefused ? "none" : prospectOf(state),
@@ -72,9 +72,16 @@ function isTakenByOthers({ fence, fenceSinceMs }: PoolView, hosts: ProxyState["h
   return fenceSinceMs > owner.report.sentMs + REPORTED_MS && nowMs - fenceSinceMs < NEWS_MS;
 }
 
-/** Proxies learn of a new pool at different moments, and one that does not know it yet is no better. */
-const isNew = ({ epoch, fence, fenceSinceMs }: PoolView, nowMs: number): boolean =>
-  fence === null || (epoch === 0 && nowMs - fenceSinceMs < NEWS_MS);
+/**
+ * Proxies learn of a new pool at different moments, and one that does not know it yet is no better. To a proxy that has just
+ * started, only the fence shows that a pool is old, or that it cannot reach the primary.
+ */
+const isNew = ({ epoch, fence, fenceSinceMs }: PoolView, { hosts, seenMs }: ProxyState): boolean =>
+  fence === null ||
+  (epoch === 0 &&
+    fence.epoch === 1 &&
+    seenMs - fenceSinceMs < NEWS_MS &&
+    Boolean(hosts.get(fence.owner as NodeId)?.report));
 
 const worksElsewhere = ({ incident, standbyVotes }: PoolView): boolean =>
   incident !== null &&

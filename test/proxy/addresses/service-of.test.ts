@@ -97,3 +97,13 @@ it("a proxy that learns of a new pool first is not ready, but as fit for address
   const { state } = new World().atWork().configure({ pools: [...RULES.pools, ...added] });
   expect(serviceOf(state, SELF, SERVING, { data: null }, [])).toMatchObject({ allRouted: false, usedRouted: true });
 });
+
+it.each([
+  [1, true],
+  [2, false],
+])("a proxy that first hears of a pool during its takeover %i is fit for addresses: %s", (epoch, usedRouted) => {
+  const pool = parsePoolId("other");
+  const world = new World().atWork().configure({ pools: [...RULES.pools, { ...RULES.pools[0]!, pool }] });
+  world.after(1).heard(B, report(B, { pool, role: "taking-over", takingOver: true, fence: fence(B, epoch) }));
+  expect(serviceOf(world.state, SELF, SERVING, { data: null }, [])).toMatchObject({ usedRouted });
+});
