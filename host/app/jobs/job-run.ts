@@ -43,6 +43,9 @@ const MAX_RESULT_LETTERS = 128 * 1024;
 export const LOST = "it was cancelled, or another worker has it";
 const RETURNED = "its function run has returned already. Await what it calls there";
 const COMPLETED = "complete has ended the job before. Call complete last";
+const FAILED = "the attempt has failed";
+/** So long a failed attempt waits for its other steps. The job may have given one up because it hangs. */
+const LAST_STEPS_MS = 30_000;
 /** Shorter jobs are not reported as slow. */
 const LONG_MS = 60_000;
 
@@ -57,6 +60,8 @@ export class JobRun {
   readonly #steps = new Set<string>();
   /** Names of the steps that were called, and whose work has not begun. After the end of the job it never would. */
   readonly #waiting = new Set<string>();
+  /** Steps that have not ended. */
+  readonly #working = new Set<Promise<unknown>>();
   /** Why this attempt may do nothing more; `null`: it may. */
   #over: string | null = null;
   /** Number of its steps that read or store their result now. */
@@ -161,11 +166,24 @@ export class JobRun {
       // Already now: nobody would learn of a call that fails while the end is committed.
       this.#over ??= RETURNED;
       await end;
+    } catch (error) {
+      await this.#finishSteps(stopped);
+      throw error;
     } finally {
       cancel();
       cancelNote();
       this.#over ??= RETURNED;
     }
+  }
+
+  /** `Promise.all` fails with its first step. The others must still store their results, or the next attempt repeats them. */
+  async #finishSteps(stopped: Promise<void>): Promise<void> {
+    if (this.#working.size === 0 || this.#over !== null) return;
+    this.#over = FAILED;
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    const cancel = this.#options.clock.after(LAST_STEPS_MS, resolve);
+    await Promise.race([Promise.allSettled(this.#working), stopped.catch(() => undefined), late]);
+    cancel();
   }
 
   #complete(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
@@ -196,11 +214,15 @@ export class JobRun {
     if (this.#steps.has(title))
       throw this.#wrong(`two steps have the name ${title}, and the second would get the result of the first`);
     this.#steps.add(title);
+    const working = this.#stepOnce(title, work);
+    this.#working.add(working);
     try {
-      return await this.#stepOnce(title, work);
+      return await working;
     } catch (error) {
       this.#steps.delete(title);
       throw error;
+    } finally {
+      this.#working.delete(working);
     }
   }
 

@@ -30,6 +30,18 @@ export default runJobs({
       await step(`charge ${Date.now()}`, () => 1);
     },
   },
+  parallel: {
+    run: async ({ id, token, pool, step }) => {
+      const began = Promise.withResolvers<void>();
+      const charge = async (): Promise<void> => {
+        await pool.write(null, effect(id));
+        began.resolve();
+        await sleep(300);
+      };
+      const print = (): unknown => token === 1 && began.promise.then(() => Promise.reject(new Error("no paper")));
+      await Promise.all([step("charge", charge), step("print", print)]);
+    },
+  },
   blind: { run: async ({ pool }) => void pool.read("local", "select 1") },
   keyless: { run: async ({ id, pool }) => void (await pool.write(null, ["insert into effect (job) select ?", id])) },
   count: { run: ({ id, complete }: RunningJob) => complete(effect(id)), concurrency: 16 },

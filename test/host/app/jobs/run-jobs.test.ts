@@ -170,6 +170,12 @@ test.each([
   expect(named()).toMatchObject([{ place: expect.stringMatching(/job-worker\.ts:\d+/) as unknown }]);
 });
 
+test("a step keeps its result although one beside it has failed first", async () => {
+  await add("parallel");
+  await until(async () => (await jobs()).every(({ state }) => state === "done"));
+  expect(await effects()).toHaveLength(1);
+});
+
 test("jobs that a worker has claimed ahead do not begin when they are cancelled with the running one", async () => {
   await add("slowing", { count: 30 });
   await ended();
