@@ -297,3 +297,14 @@ test.each([
   });
   expect(told).toEqual([expect.stringContaining(error)]);
 });
+
+test("the log does not blame a slow request for the error of one that it has named meanwhile", async () => {
+  const told = await toldAfter(async () => {
+    const sentMs = clock.monotonicMs();
+    health.onLine("Error: no such table");
+    answer("GET /sql");
+    await clock.pass(1000);
+    answer("GET /slow", 500, sentMs);
+  });
+  expect(told).toEqual([expect.stringContaining("The last error"), expect.stringContaining("Other requests failed")]);
+});
