@@ -59,6 +59,16 @@ export function logHandledError(request: FastifyRequest, { statusCode }: Fastify
   if (unjudged.delete(request)) logIfMistake(error, request, statusCode);
 }
 
+/** Logs a 5xx of a handler that has not thrown, with the failure of the pool that it has caught. 503 is a refusal on purpose. */
+export function logOwnStatus(request: FastifyRequest, reply: FastifyReply, caught: unknown): void {
+  const { statusCode } = reply;
+  if (statusCode < 500 || statusCode === 503 || problems.has(reply)) return;
+  logIfMistake(caught ?? new Error(`the handler answered with status ${statusCode}`), request, statusCode);
+}
+
+/** Answers of the host itself. */
+const problems = new WeakSet<FastifyReply>();
+
 function logIfMistake(error: unknown, request: FastifyRequest, status: number): void {
   // A client that left in the middle of its body is no fault of the application.
   const hasLeft = request.raw.errored !== null && request.raw.errored === error;
@@ -124,6 +134,7 @@ export function sendNotFound(request: FastifyRequest, reply: FastifyReply): void
 }
 
 export function sendProblem(reply: FastifyReply, problem: Problem): void {
+  problems.add(reply);
   if (problem.status === 503) reply.header("retry-after", RETRY_AFTER);
   void reply.code(problem.status).type(PROBLEM_TYPE).send(JSON.stringify(problem));
 }

@@ -34,6 +34,7 @@ import {
   explainMissingTable,
   logHandledError,
   logLateFailure,
+  logOwnStatus,
   noteError,
   noteRoutePlace,
   sendNotFound,
@@ -266,6 +267,8 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     const scope = pool.scopeOf(request);
     if (scope?.hasThrown === false && followsStream(reply, payload)) return;
     logHandledError(request, reply);
+    if (scope?.hasThrown === false && !scope.isExplained && !isHeld(reply))
+      logOwnStatus(request, reply, scope.calls.lastFailure?.error);
     logLateFailure(payload, request, reply);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);

@@ -22,6 +22,7 @@ import {
   WRITE_KEYLESS,
   WRITE_NESTED,
 } from "../../../host/app/calls/slip-log.ts";
+import { OWN_CODE } from "../../../host/app/calls/pool-calls.ts";
 import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
@@ -189,7 +190,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
-      if (fields["isAwaited"] === true)
+      if (fields["isAwaited"] === true && call !== OWN_CODE)
         return mistake(
           `${requestOf(fields)}: ${text(call)} failed in a function that lacks an \`await\` before it, or a \`catch\``,
           fields,

@@ -44,6 +44,9 @@ export interface PoolCallsOptions {
   readonly request?: () => string;
 }
 
+/** Stands for the call if the application itself has thrown. */
+export const OWN_CODE = "an async function";
+
 /** So many calls are remembered whose results nobody has used yet. */
 const MAX_UNUSED = 100;
 
@@ -54,6 +57,8 @@ export class PoolCalls {
   onUnhandled: () => void = () => undefined;
   /** Whether a write has succeeded. */
   hasWritten = false;
+  /** Why the last call has failed, also if the application has caught that; `null`: none has. */
+  lastFailure: Slip["failure"] = null;
   readonly #options: PoolCallsOptions;
   readonly #running = new Set<Running>();
   /** Traced calls whose results nobody has used. */
@@ -78,7 +83,7 @@ export class PoolCalls {
   static readonly #presentOwner = (): FailureOwner | undefined => {
     const calls = storage.getStore();
     if (calls === undefined) return undefined;
-    return calls.#ownerOf({ call: "code of the application", trace: null, isOwn: false }, null);
+    return calls.#ownerOf({ call: OWN_CODE, trace: null, isOwn: false }, null);
   };
 
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
@@ -107,9 +112,9 @@ export class PoolCalls {
     return this.#running.size === 0 && this.#slips.size === 0 && this.#fresh === 0;
   }
 
-  /** The calls that still run. */
+  /** The calls that still run. After a failure awaited ones do not count, because `Promise.all` has left them behind. */
   get open(): readonly Slip[] {
-    return [...this.#running].map(slipOf);
+    return [...this.#running].filter((call) => this.lastFailure === null || this.#unused.has(call)).map(slipOf);
   }
 
   /** The calls that have ended, but whose results nobody has used. */
@@ -131,7 +136,7 @@ export class PoolCalls {
     this.#hasBegun = true;
     const running: Running = { call, trace, isOwn };
     // With `await` the code would not have come so far: the failure may be a check of the client's rights.
-    const failure = call === "pool.write" ? this.#slips.values().next().value?.failure : null;
+    const failure = call === "pool.write" || call === "step" ? this.#slips.values().next().value?.failure : null;
     const result = this.#run(running, failure ? () => Promise.reject(failure.error as Error) : run, () => promise);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
     return promise;
@@ -177,6 +182,7 @@ export class PoolCalls {
       this.hasWritten ||= running.call === "pool.write";
       return value;
     } catch (error) {
+      this.lastFailure = { error };
       noteCaller(error, running.trace);
       noteFailure(promise(), error, this.#ownerOf(running, promise()));
       this.#fresh += 1;

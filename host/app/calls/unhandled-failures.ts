@@ -1,6 +1,6 @@
 /**
  * Finds failures of the pool that nobody handles, because an application forgot an `await`. Node.js would end the process
- * for each, and so the primary. The same goes for what the application throws in a request.
+ * for each, and so the primary. The same goes for what the application throws in a request or job.
  * Every other unhandled error keeps the meaning that Node.js gives it.
  */
 import { setImmediate as nextTurn } from "node:timers/promises";

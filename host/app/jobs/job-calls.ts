@@ -43,6 +43,17 @@ export class JobCalls {
     return this.#slip;
   }
 
+  /** Runs the function of the job. If a helper that it does not await fails, the attempt fails, and the worker goes on. */
+  enter<Result>(run: () => Result): Result {
+    return this.#calls.enter(run);
+  }
+
+  /** @throws the first failure that nobody has handled so far */
+  refuseAfterSlip(): void {
+    const slip = this.#calls.takeSlip();
+    if (slip?.failure) throw slip.failure.error;
+  }
+
   /** `callee`: the function that the job has called. */
   track<Value>(call: string, callee: (...args: never[]) => unknown, run: () => Promise<Value>): Promise<Value> {
     const trace = traceCall(callee);

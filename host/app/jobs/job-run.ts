@@ -1,5 +1,6 @@
 /** One attempt of a job: its time limit, its steps, and its end. */
 import type { Clock } from "../../../shared/clock.ts";
+import { reasonOf } from "../../../shared/errors.ts";
 import { jsonText } from "../../store/json-text.ts";
 import type { HotspareError } from "../../../shared/errors.ts";
 import type { Query, WorkerPool } from "../app-worker.ts";
@@ -149,7 +150,7 @@ export class JobRun {
     try {
       const work = async (): Promise<void> => {
         try {
-          const result: unknown = await run(job);
+          const result: unknown = await calls.enter(() => run(job));
           findDroppedJobs(currentJob());
           if (this.#end === null) findReturnedStatement(name, result);
           this.calls.findUnawaited();
@@ -199,6 +200,7 @@ export class JobRun {
 
   async #commitEnd(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
     this.#options.client.check?.(statements, callee);
+    this.calls.refuseAfterSlip();
     const [waiting] = this.#waiting;
     if (waiting !== undefined)
       throw this.#wrong(`complete was called before step ${waiting} began. Write await before step`);
@@ -238,16 +240,25 @@ export class JobRun {
     const result = (await work()) ?? null;
     // The end of the job has removed its steps, and no attempt follows that could need the result.
     if (this.#end !== null) return (await this.#end.then(() => result)) as Result;
-    const text = jsonText(result);
-    if (text === undefined) throw this.#wrong(`step ${title} returned a ${typeof result}, which JSON cannot hold`);
-    if (text.length > MAX_RESULT_LETTERS)
-      throw this.#wrong(`the result of step ${title} is larger than 128 KiB. Store it in a row, and return its key`);
+    const text = this.#textOf(title, result);
     await this.#store(() => pool.write(null, ownerOnly(this.claim), keepStep(this.claim, title, text))).catch(
       (error: unknown) => {
         throw isNotOwner(error) ? this.#wrong(`step ${title} ended, but ${this.#over ?? LOST}`) : error;
       },
     );
     return JSON.parse(text) as Result;
+  }
+
+  #textOf(title: string, result: unknown): string {
+    try {
+      const text = jsonText(result);
+      if (text === undefined) throw new Error(`step ${title} returned a ${typeof result}, which JSON cannot hold`);
+      if (text.length <= MAX_RESULT_LETTERS) return text;
+      throw new Error(`the result of step ${title} is larger than 128 KiB. Store it in a row, and return its key`);
+    } catch (error) {
+      const reason = reasonOf(error).replace(/\n[^]*/, "");
+      throw this.#wrong(`${reason} (step ${title} has done its work, and the next attempt repeats it)`);
+    }
   }
 
   async #store<Result>(call: () => Promise<Result>): Promise<Result> {

@@ -134,6 +134,39 @@ it.each([
   },
 );
 
+it.each([
+  ["/caught", "no such table"],
+  ["/plain/500", "the handler answered with status 500"],
+  ["/plain/503", null],
+  ["/plain/404", null],
+])("a handler that sets the status of %s itself leaves in the log: %s", async (url, message) => {
+  const access = new FakePoolAccess();
+  access.onWrite = () => Promise.reject(new Error("no such table"));
+  const register: App = (app, { pool }) => {
+    app.post("/caught", (asked, reply) => pool.write(asked, () => null).catch(() => reply.code(500).send("sorry")));
+    app.post("/plain/:status", (asked, reply) => reply.code(Number(asked.url.slice(-3))).send("sorry"));
+  };
+  const own = await AppServer.create({ access, app: { name: "test", register, schema: [] }, clock: systemClock, log });
+  await own.fastify.inject({ method: "POST", url });
+  await own.close();
+  const line = { path: url, err: { message }, place: expect.stringContaining("app-error.test.ts") };
+  expect(lines).toMatchObject(message === null ? [] : [line]);
+});
+
+it("a caught failure in Promise.all is not taken for a missing await", async () => {
+  const access = new FakePoolAccess();
+  const pauses = [0, 20];
+  access.onWrite = () => new Promise((_, reject) => void setTimeout(reject, pauses.shift(), new Error("taken")));
+  const register: App = (app, { pool }) =>
+    void app.post("/both", (asked) =>
+      Promise.all(["a", "b"].map((name) => pool.write(asked, name, () => null))).catch(() => "sorry"),
+    );
+  const own = await AppServer.create({ access, app: { name: "test", register, schema: [] }, clock: systemClock, log });
+  const { body } = await own.fastify.inject({ method: "POST", url: "/both" });
+  await own.close();
+  expect([body, lines]).toEqual(["sorry", []]);
+});
+
 it("an error that the application makes of a takeover has no line in the log", async () => {
   const access = new FakePoolAccess();
   access.onWrite = () => Promise.reject(new HotspareError("HS_NOT_APPLIED"));

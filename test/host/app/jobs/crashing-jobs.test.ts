@@ -1,5 +1,6 @@
 /** Jobs that end their process, or keep it busy for ever. */
 import { expect, test } from "vitest";
+import { OWN_CODE } from "../../../../host/app/calls/pool-calls.ts";
 import { until } from "../../../until.ts";
 import { add, ask, effects, ended, errors, jobs, useJobService } from "./job-service.ts";
 
@@ -21,6 +22,15 @@ test("a job that ends its process with an error that nobody catches is set aside
   const [job] = await jobs();
   expect(job?.state).toBe("failed");
   expect(job?.error).toMatch(/^it ended its process with exit code 1 at .*job-worker\.ts:\d+:\d+: no ink$/);
+});
+
+test("a helper without await that fails ends only the attempt of its job, before complete", async () => {
+  await add("impatient");
+  await ended();
+  expect(await jobs()).toMatchObject([{ state: "done", token: 2 }]);
+  expect(await effects()).toHaveLength(1);
+  const failed = { msg: "a job of the application failed", job: "impatient", reason: "no paper", call: OWN_CODE };
+  expect(errors).toContainEqual(expect.objectContaining(failed));
 });
 
 test("a job whose handler of an event throws is named in the log with the line", async () => {

@@ -92,3 +92,13 @@ test("complete after a step without await names that await, and does not end the
   await expect(performed).rejects.toThrow("before step mail began. Write await before step");
   expect(run.isEnded).toBe(false);
 });
+
+test("a step whose result cannot be stored says that its work will be repeated", async () => {
+  const { run } = attempt(() => undefined);
+  const response: Record<string, unknown> = {};
+  response["request"] = response;
+  const performed = run.perform({ run: ({ step }) => step("mail", () => response) });
+  await expect(performed).rejects.toThrow(
+    /circular .* \(step mail has done its work, and the next attempt repeats it\)/,
+  );
+});

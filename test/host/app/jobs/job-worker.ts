@@ -158,7 +158,15 @@ export default runJobs({
         }, 10);
       }),
   },
-  /** The same in the handler of an event. */
+  /** Does not await a helper that fails in the first attempt. */
+  impatient: {
+    run: async ({ token, id, complete }) => {
+      if (token === 1) void Promise.reject(new Error("no paper"));
+      await sleep(10);
+      await complete(effect(id));
+    },
+  },
+  /** Throws in the handler of an event. */
   deaf: {
     run: () =>
       new Promise(() => {
