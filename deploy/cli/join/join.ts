@@ -13,6 +13,7 @@ import {
   type CommandContext,
   type ConfigOption,
   type JsonOption,
+  INSTALLED,
 } from "../terminal/command.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { parseJoinToken } from "./join-token.ts";
@@ -75,13 +76,19 @@ async function run(address: string, options: Options, context: CommandContext): 
   if (options.json) return context.print(JSON.stringify({ node: newcomer.id, kind, file, made, revision }));
   for (const part of made) context.print(`created ${part}`);
   context.print(`${newcomer.id} is part of the cluster ${config.cluster} (revision ${revision}). Let a supervisor start it:
-  hotspare ${kind} --id ${newcomer.id} --config ${file}`);
+  ${startCommand(kind, newcomer.id, file)}`);
   const keeps = (await askMembers(config, context)).find(({ id }) => id === newcomer.id);
   if (keeps !== undefined && keeps.state !== "votes")
     context.print(`This machine also keeps a part of the vault. Let a supervisor start that, too. If its disk is new, give it its vote:
-  hotspare member --id ${newcomer.id} --config ${file}
+  ${startCommand("member", newcomer.id, file)}
   hotspare vault replace ${newcomer.id} --config ${file}`);
 }
+
+/** Started by hand as root, a node of an installed cluster would leave folders that its unit cannot use. */
+export const startCommand = (kind: string, id: string, file: string): string =>
+  file === INSTALLED
+    ? `systemctl enable --now --no-block hotspare-${kind}@${id}`
+    : `hotspare ${kind} --id ${id} --config ${file}`;
 
 function choose(address: string, options: Options, { env }: CommandContext): Omit<JoinOptions, "onStep"> {
   const file = resolve(options.config);

@@ -17,6 +17,7 @@ const ES_LINE = /^(?:import(?:\s*["'{*]|\s+(?!type\b)[\w$])|export\s+(?!type\b|i
 const COMMON_JS = /\bmodule\.exports\b|^exports\.[\w$]+\s*=/m;
 /** Without a format Node.js would find the right one, but warn that `package.json` has no type. */
 const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs-typescript", "typescript"]);
+const BESIDE = ". Put the application below the folder in which Hotspare is installed; see docs/install.md";
 const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 10;
 
@@ -34,6 +35,7 @@ export async function importModule(url: string): Promise<Readonly<Record<string,
     const meant = meantFile(error);
     if (meant !== null && error instanceof Error)
       error.message += `. An import needs the whole name of its file: ${meant}`;
+    if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
     const place = error instanceof SyntaxError ? placeOf(error) : null;
     throw place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
   }

@@ -2,7 +2,7 @@
  * Finds out why a program cannot work here, from what Linux tells about its processes. Each result is a sentence for the
  * log and `hotspare status` that also says what to change; `null`: nothing was found.
  */
-import { closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
+import { accessSync, closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
 import { listenersOf } from "./program-listeners.ts";
 import { firstFolderOf } from "../../../shared/config/server-folder.ts";
@@ -40,7 +40,14 @@ export function problemOfPort({ pid, port, isForeign }: AskedProgram): string | 
 /** For a standby, which would learn only at a takeover that nobody has copied the program to its machine. */
 export function problemOfCommand(command: string): string | null {
   const folder = firstFolderOf(command);
-  return folder === null || existsSync(folder) ? null : `${NOT_INSTALLED}: this host finds no folder ${folder}`;
+  if (folder === null) return null;
+  try {
+    accessSync(folder, constants.X_OK);
+    return null;
+  } catch (error) {
+    const isDenied = (error as NodeJS.ErrnoException).code === "EACCES";
+    return `${NOT_INSTALLED}: ${isDenied ? "the user of this host may not enter the" : "this host finds no"} folder ${folder}`;
+  }
 }
 
 /** For databases outside of `data`, which stay behind at a takeover. `hasDatabase`: there is one in `data`, too. */
@@ -56,8 +63,11 @@ export function problemOfDatabase(pid: number, data: string, hasDatabase = false
 
 /** For a database outside of `data`. */
 export function adviceToMove(file: string, data: string): string {
-  const use = `Let it use $DATA/${basename(file)}`;
-  if (existsSync(join(data, basename(file))))
+  // A program that joins `$DATA` and a name without a slash makes a file beside the folder.
+  const [, joined] = file.startsWith(data) ? (/^([a-z][^/]*)$/i.exec(file.slice(data.length)) ?? []) : [];
+  const name = joined !== undefined && existsSync(join(data, joined)) ? joined : basename(file);
+  const use = `${name === joined ? "A slash is missing after $DATA. " : ""}Let it use $DATA/${name}`;
+  if (existsSync(join(data, name)))
     return `${use}, which has the data of the pool. Do not move the other file over it: copy the rows that you need`;
   return `${use}, and move the file there${existsSync(`${file}-wal`) ? ", with its -wal" : ""}`;
 }

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmSync, statSync, symlinkSync } fro
 import { join } from "node:path";
 import { afterAll, describe, expect, it, vi } from "vitest";
 import { joinCommand } from "../../../deploy/cli/join/invite.ts";
+import { startCommand } from "../../../deploy/cli/join/join.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { Authority } from "../../certificates.ts";
@@ -28,6 +29,12 @@ it("the invitation of an installed cluster names the user, the file and a folder
     joinCommand("a:1 --token t", "<name>", { file: "/etc/hotspare/hotspare.yaml", tls: { control: null } }),
   ).toMatch(
     /^sudo -u hotspare hotspare join a:1 --token t --config \/etc\/hotspare\/hotspare.yaml --data \/var\/lib\/hotspare\/<name>$/,
+  );
+});
+
+it("a node that joins an installed cluster is started by its unit", () => {
+  expect(startCommand("host", "d", "/etc/hotspare/hotspare.yaml")).toBe(
+    "systemctl enable --now --no-block hotspare-host@d",
   );
 });
 

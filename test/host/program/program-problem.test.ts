@@ -1,6 +1,6 @@
 /** Programs that cannot work, and what the host says about them. */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
-import { mkdtempSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -10,8 +10,10 @@ import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { WriteAheadLog } from "../../../host/program/data/write-ahead-log.ts";
 import {
+  adviceToMove,
   databasesOpenIn,
   openTransactionOf,
+  problemOfCommand,
   problemOfDatabase,
   problemOfLine,
   problemOfPort,
@@ -154,4 +156,16 @@ test("the problem of a server that node --watch restarts is that option", () => 
 
 test("the problem of a server that nodemon restarts is nodemon", () => {
   expect(problemOfLine("\u001B[32m[nodemon] restarting due to changes...\u001B[39m")).toContain("without nodemon");
+});
+
+test("a forgotten slash after $DATA leads back to the database of the pool", () => {
+  writeFileSync(join(folder, "shop.db"), "");
+  expect(adviceToMove(`${folder}shop.db`, folder)).toMatch(
+    /^A slash is missing .* \$DATA\/shop\.db, which has the data/,
+  );
+});
+
+test.skipIf(process.getuid?.() === 0)("a folder that the host may not enter counts as a missing program", () => {
+  mkdirSync(join(folder, "code"), { mode: 0o600 });
+  expect(problemOfCommand(`cd ${folder}/code && node server.js`)).toContain(`may not enter the folder ${folder}/code`);
 });

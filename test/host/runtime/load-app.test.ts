@@ -59,6 +59,13 @@ describe("loading an application", () => {
     ]);
   });
 
+  it("says where an application belongs that does not find Hotspare", async () => {
+    const app = file("app.ts", 'import { newJob } from "hotspare"; export default () => newJob;');
+    expect(await loadInNode([app])).toEqual([
+      expect.stringContaining("below the folder in which Hotspare is installed"),
+    ]);
+  });
+
   it("finds its worker beside it", async () => {
     const path = file("app.mjs", 'export const worker = new URL("./w.mjs", import.meta.url); export default () => {};');
     expect((await loadApp(path, folder)).worker).toBe(join(folder, "w.mjs"));
