@@ -14,7 +14,7 @@
 #   check   hold it, unless another machine answers
 #   hold    have it and announce it, again in each new round. <machine> is 0.0.0.0, or the own address of a machine that
 #           still has connections to the floating one: it gets their packets
-#   share   hold it, and get ready to finish
+#   share   hold it, and get ready to finish. Announcements wait for HANDOVER
 #   finish  have it for the present connections alone, and let neighbours hear nothing of it
 # The answer is <number>+ <ip> <state>;... with the states free, held, shared:<own address of this machine>, checking,
 # taken, absent, down, owned and failed, some with a detail behind a colon. Behind free and checking this is the last problem,
@@ -37,6 +37,7 @@ use constant {
     RIVALRY       => 15,      # seconds for which the helper mentions another machine that uses an address of this one
     FORGOTTEN     => 12,      # seconds until its last problem is not mentioned any more
     RULES         => 2,       # seconds that nft may take; the last holder serves meanwhile
+    HANDOVER      => 5,       # seconds within which the next holder announces an address that is shared
     FIRST_GAP     => 0.02,    # between two announcements; doubles up to LAST_GAP
     LAST_GAP      => 10,
     MAX_LINE      => 16384,
@@ -201,6 +202,7 @@ sub want {
         drop($known{$ip});
         delete $known{$ip};
     }
+    prepare($known{$_}, $wanted{$_}{mode}) for keys %known;
     # Packets for another machine may come as soon as the address is announced.
     set_rules(\%wanted);
     for my $ip (keys %wanted) {
@@ -217,10 +219,18 @@ sub want {
         # It may have been lost meanwhile, because the proxy was silent: then it comes back as it should be now.
         $address->{mode} = $mode;
         begin($address, $mode) if $mode ne 'watch' && !$address->{held} && !$address->{checking};
-        delete $address->{announcement} if $mode eq 'finish';
         announce_anew($address) if $address->{held} && $mode ne 'finish' && $round != $address->{round};
         $address->{round} = $round;
     }
+}
+
+# An announcement after that of the next holder would lead clients back, and this machine would reset their new connections.
+# So they end before the rules change, which takes a while.
+sub prepare {
+    my ($address, $mode) = @_;
+    if ($mode eq 'share') { $address->{quiet} //= now() + HANDOVER }
+    else { delete $address->{quiet} }
+    delete $address->{announcement} if $mode eq 'finish';
 }
 
 sub begin {
@@ -269,6 +279,7 @@ sub work {
         return lose($address, $error) if $error;
     }
     if (defined $address->{announcement} && $address->{announcement} <= $now) {
+        return $address->{announcement} = $address->{quiet} if ($address->{quiet} // 0) > $now;
         announce($address);
         $address->{announcement} = $now + $address->{gap};
         $address->{gap} = 2 * $address->{gap} < LAST_GAP ? 2 * $address->{gap} : LAST_GAP;

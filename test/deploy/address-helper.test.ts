@@ -263,6 +263,23 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
     expect([behind(ip), machine(second).detail(ip)]).toEqual([hardwareOf("second"), "held"]);
   });
 
+  it.each(IPS)("leads no client back that the next holder has won during a handover (%s)", async (_, ip, mask) => {
+    machine(first).want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
+    await machine(first).says(ip, "held");
+    machine(first).want(`${ip}${mask} eth0 share 1 0.0.0.0`);
+    await machine(first).says(ip, /^shared:/);
+    machine(second).want(`${ip}${mask} eth0 hold 1 ${machine(first).detail(ip)}`);
+    await machine(second).says(ip, "held");
+    await new Promise((resolve) => void setTimeout(resolve, CALM_MS));
+    // Its proxy has not heard of the next holder yet, but of a third proxy that has come back.
+    machine(first).want(`${ip}${mask} eth0 share 2 0.0.0.0`);
+    const { answers } = machine(second);
+    await until(() => machine(second).answers >= answers + 5);
+    expect(machine(second).detail(ip)).toBe("held");
+    // A proxy that finds no successor stays the holder.
+    await machine(second).says(ip, /^held:/);
+  });
+
   it("answers its proxy while nft is slow, as on a busy machine, so that the proxy keeps its addresses", async () => {
     const [[, ip, mask]] = IPS;
     const [starts, go] = [join(folder, "starts"), join(folder, "go")];
