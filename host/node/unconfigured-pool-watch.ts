@@ -30,6 +30,9 @@ const EAGER_LOOKS = 90;
 /** How often the host compares the pools of its configuration with those of its last look. */
 const COMPARE_MS = 2000;
 
+/** Each heartbeat carries these names. */
+const MAX_REPORTED = 32;
+
 export class UnconfiguredPoolWatch {
   readonly #options: UnconfiguredPoolWatchOptions;
   readonly #abort = new AbortController();
@@ -74,7 +77,7 @@ export class UnconfiguredPoolWatch {
       );
     }
     this.#told = found.map(({ pool }) => pool);
-    onLook(found.flatMap(({ pool, hasData }) => (hasData ? [pool] : [])));
+    onLook(found.flatMap(({ pool, hasData }) => (hasData ? [pool] : [])).slice(0, MAX_REPORTED));
     this.#findings = found.some(({ hasData }) => hasData) ? this.#findings + 1 : 0;
     return opened.length === 0 && (this.#findings === 0 || this.#findings > EAGER_LOOKS);
   }

@@ -39,8 +39,7 @@ const SCHEMA_COMMITS = 1;
 /** Returns how many writes of clients a pool has had after this commit. */
 export const writesAt = (lsn: number): number => Math.max(0, lsn - SCHEMA_COMMITS);
 
-/** Largest number of pools to name, and to look at. Empty ones must not hide one with data. */
-const MAX_POOLS = 32;
+/** Largest number of pools to look at. */
 const MAX_LOOKS = 256;
 /** A host has ended if its status is so much older than the newest one. The clocks of hosts may differ by less. */
 const ENDED_MS = 10 * 60_000;
@@ -68,9 +67,7 @@ export async function lookForPools(vault: Vault, known: readonly PoolId[]): Prom
   const others = unknown.filter((pool) => !opened.includes(pool));
   const found: (UnconfiguredPool | null)[] = [];
   for (const pool of others.slice(0, MAX_LOOKS)) found.push(await describePool(vault, pool));
-  const all = found.filter((pool) => pool !== null);
-  const named = all.toSorted((one, other) => Number(other.hasData) - Number(one.hasData)).slice(0, MAX_POOLS);
-  return { found: all.filter((pool) => named.includes(pool)), opened: unknown.filter((pool) => opened.includes(pool)) };
+  return { found: found.filter((pool) => pool !== null), opened: unknown.filter((pool) => opened.includes(pool)) };
 }
 
 async function openedPools(vault: Vault): Promise<readonly string[]> {

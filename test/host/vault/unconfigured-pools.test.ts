@@ -57,5 +57,5 @@ test("a pool in the vault that another host still has in its configuration does 
 test("many empty pools do not hide one with data", async () => {
   const empty = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`a${at}`, 1]));
   const found = await unconfiguredPools(await vaultWith({ ...empty, shop: 2 }), []);
-  expect([found.length, found.at(-1)?.pool]).toEqual([32, "shop"]);
+  expect([found.length, found.at(-1)?.pool]).toEqual([41, "shop"]);
 });
