@@ -487,7 +487,7 @@ test("the status page, like the doctor, does not count a holder whose machine ha
 
 describe("where only some proxies reach a host, the page names them", () => {
   /** Returns the findings of a proxy beside another one that sees the hosts so. */
-  const beside = (world: World, sees: Record<string, string>, primaryId: string | null) => {
+  const foundBeside = (world: World, sees: Record<string, string>, primaryId: string | null) => {
     // Alone it has no majority for a takeover.
     const alone = statusOf(world);
     const status = {
@@ -500,8 +500,14 @@ describe("where only some proxies reach a host, the page names them", () => {
     return findings(
       { ...status, proxies: [...status.proxies, ...other] },
       { ...UNDER_SYSTEMD, waitingMs: () => 8000 },
-    ).map(({ tone, headline }) => `${tone}: ${headline}`);
+    );
   };
+  const beside = (...given: Parameters<typeof foundBeside>) =>
+    foundBeside(...given).map(({ tone, headline }) => `${tone}: ${headline}`);
+
+  test("the cure names a host that all proxies reach", () => {
+    expect(JSON.stringify(foundBeside(followed(), { [A]: "down" }, null))).toContain("move its pools to host-b");
+  });
 
   test("at a proxy that reaches all", () => {
     expect(beside(followed(), { [B]: "down" }, A)).toEqual([
