@@ -46,6 +46,8 @@ export interface ProxyAnswer extends Readonly<Required<Omit<ProxyNodeStatus, Uns
   readonly reason: string | null;
   /** What it sees otherwise than shown here; `null`: nothing, or unknown. */
   readonly differs?: string | null;
+  /** Hosts that it takes for down. */
+  readonly unreached?: readonly string[];
   /** Its version for people. */
   readonly release: string | null;
 }
@@ -112,13 +114,15 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     proxies: asked.map(({ id, view, reason, isUntrusted = false }) => {
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
+      const seen = view ?? heardView(id, chosen);
       return {
         ...told,
         id,
         ...(view
           ? { health: "up", agrees: sameView(view, chosen), reason }
           : heardOf(id, chosen, reason ?? "", hidden.has(id) || isUntrusted)),
-        differs: differenceText(view ?? heardView(id, chosen), chosen),
+        differs: differenceText(seen, chosen),
+        unreached: seen.hosts.flatMap((host) => (host.health === "down" ? [host.id] : [])),
         clockOffsetMs,
         clockErrorMs,
         quarantined: view === null ? null : told.quarantined,

@@ -149,8 +149,8 @@ function refuseUnheld({ addresses, pools, proxies, source }: ClusterStatus): voi
 /** Clients of a floating address get what its holder reaches, however well this machine's proxy is. */
 function refuseCutOffHolder({ addresses, pools, proxies }: ClusterStatus): void {
   for (const { ip, holder, pool } of addresses) {
-    const differs = proxies.find(({ id }) => id === holder)?.differs ?? "";
-    const lost = pools.find(({ id, primary }) => (pool ?? id) === id && differs.includes(` ${primary} is down`));
+    const unreached = proxies.find(({ id }) => id === holder)?.unreached ?? [];
+    const lost = pools.find(({ id, primary }) => (pool ?? id) === id && unreached.includes(primary ?? ""));
     if (lost === undefined) continue;
     const reason = `${holder} has this address, but does not reach ${lost.primary}. Run hotspare doctor`;
     throw new HotspareError("HS_UNREACHABLE", { what: `pool ${lost.id}`, address: ip, reason });

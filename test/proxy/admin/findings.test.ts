@@ -497,10 +497,7 @@ describe("where only some proxies reach a host, the page names them", () => {
     const [own] = status.proxies;
     const pools = [{ id: "main", epoch: 1, primary: primaryId }];
     const other = own === undefined ? [] : [{ ...own, id: "proxy-9", sees: { ...own.sees, ...sees }, pools }];
-    return findings(
-      { ...status, proxies: [...status.proxies, ...other] },
-      { ...UNDER_SYSTEMD, waitingMs: () => 8000 },
-    );
+    return findings({ ...status, proxies: [...status.proxies, ...other] }, { ...UNDER_SYSTEMD, waitingMs: () => 8000 });
   };
   const beside = (...given: Parameters<typeof foundBeside>) =>
     foundBeside(...given).map(({ tone, headline }) => `${tone}: ${headline}`);
