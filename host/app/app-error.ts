@@ -4,11 +4,12 @@
  */
 import { Readable } from "node:stream";
 import { STATUS_CODES } from "node:http";
-import type { FastifyError, FastifyReply, FastifyRequest, RouteOptions } from "fastify";
-import { HotspareError, isHotspareError } from "../../shared/errors.ts";
+import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
+import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { makeProblem, problemOf, PROBLEM_TYPE, type Problem } from "../../shared/wire/problem.ts";
+import { placeOfRoute } from "./calls/route-place.ts";
 
 /** Seconds after which a refused request may be tried again. */
 const RETRY_AFTER = "1";
@@ -22,14 +23,6 @@ const MISTAKES: ReadonlySet<string> = new Set([
   // No mistake of the application, but nothing else tells of it.
   "HS_FILE_DAMAGED",
 ]);
-
-const DECLARED = Symbol("where the application declares the route");
-
-/** Call it while the application declares the route. Errors of `fetch`, of files and of serialisers name no line of the application. */
-export function noteRoutePlace(route: Pick<RouteOptions, "config">): void {
-  const config = { ...route.config, [DECLARED]: withLongStacks(() => nearestPlace(new Error("route"))) };
-  route.config = config;
-}
 
 /** Fastify's error handler. `isLogged`: operators know of the error already. */
 export function sendErrorResponse(
@@ -59,11 +52,16 @@ export function logHandledError(request: FastifyRequest, { statusCode }: Fastify
   if (unjudged.delete(request)) logIfMistake(error, request, statusCode);
 }
 
-/** Logs a 5xx of a handler that has not thrown, with the failure of the pool that it has caught. 503 is a refusal on purpose. */
+/**
+ * Logs a 5xx of a handler that has not thrown. 503 is a refusal on purpose.
+ * @param caught the last failure of the pool in this request, which need not be the cause
+ */
 export function logOwnStatus(request: FastifyRequest, reply: FastifyReply, caught: unknown): void {
   const { statusCode } = reply;
   if (statusCode < 500 || statusCode === 503 || problems.has(reply)) return;
-  logIfMistake(caught ?? new Error(`the handler answered with status ${statusCode}`), request, statusCode);
+  const earlier = caught === undefined ? "" : `. Earlier it caught this, which may be unrelated: ${reasonOf(caught)}`;
+  const error = withLongStacks(() => new Error(`the handler answered with status ${statusCode}${earlier}`));
+  logFailure(request, error, error);
 }
 
 /** Answers of the host itself. */
@@ -94,8 +92,8 @@ export function explainMissingTable(_request: unknown, _reply: unknown, error: u
 }
 
 function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
-  const { log, method, url: path, headers, routeOptions } = request;
-  const place = nearestPlace(thrown) ?? (routeOptions.config as { [DECLARED]?: string | null })[DECLARED] ?? null;
+  const { log, method, url: path, headers } = request;
+  const place = nearestPlace(thrown) ?? placeOfRoute(request);
   log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
 }
 

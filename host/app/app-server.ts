@@ -36,7 +36,6 @@ import {
   logLateFailure,
   logOwnStatus,
   noteError,
-  noteRoutePlace,
   sendNotFound,
   sendErrorResponse,
   sendProblem,
@@ -47,6 +46,7 @@ import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
+import { noteRoutePlace } from "./calls/route-place.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
@@ -218,7 +218,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
           scope.beginOnce();
           if (!reply.raw.destroyed) unrepeatable.addOnce(request.raw, reply.raw);
         }
-        done(late ?? undefined);
+        scope.calls.enter(() => done(late ?? undefined));
       };
       const { paused } = unrepeatable;
       if (paused !== null && runsOnce(request)) void paused.then(begin);
@@ -228,7 +228,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
     }
   });
   const attempts = new LateAttempts();
-  // After the body was read: its events belong to the connection.
+  // Enters again after the body was read: its events belong to the connection.
   fastify.addHook("preValidation", (request, reply, done) => {
     // Nobody reads this answer.
     if (attempts.isOvertaken(request.headers)) return sendProblem(reply, problemOf(unknownOutcome()));

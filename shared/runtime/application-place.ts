@@ -25,13 +25,13 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
-/** Errors of `fetch` and of a mail library name no file of the application. One of a disk that names none may be Hotspare's. */
+/** Such an error may be Hotspare's, and then another host should serve. */
+const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
+
+/** Errors of `fetch`, of streams and of libraries name no file of the application. */
 export function isOfApplication(error: unknown): boolean {
   if (!(error instanceof Error) || placeInApplication(error) !== null) return true;
-  const places = placesOf(error);
-  if (places.length > 0) return !places.some(isOwn);
-  const { code, syscall } = error as NodeJS.ErrnoException;
-  return code === undefined || syscall === "connect" || syscall === "getaddrinfo";
+  return !placesOf(error).some(isOwn) && !OF_HOST.test(String((error as NodeJS.ErrnoException).code));
 }
 
 /** Like `placeInApplication`, for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */

@@ -190,7 +190,14 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
-      if (fields["isAwaited"] === true && call !== OWN_CODE)
+      if (call === OWN_CODE)
+        return typeof fields["route"] === "string"
+          ? mistake(`${requestOf(fields)}: an async function without \`await\` failed in the route`, {
+              ...fields,
+              place: fields["route"],
+            })
+          : mistake(`${requestOf(fields)}: an async function without \`await\` failed`, fields);
+      if (fields["isAwaited"] === true)
         return mistake(
           `${requestOf(fields)}: ${text(call)} failed in a function that lacks an \`await\` before it, or a \`catch\``,
           fields,
@@ -209,7 +216,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(
         `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,
         fields,
-        ", or where that function is called?",
+        ", or where that function is called? After a failed Promise.all this is normal",
       ),
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),

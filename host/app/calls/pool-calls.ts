@@ -134,9 +134,10 @@ export class PoolCalls {
   ): Promise<Value> {
     if (!this.#hasBegun) this.#options.onFirst?.();
     this.#hasBegun = true;
-    const running: Running = { call, trace, isOwn };
     // With `await` the code would not have come so far: the failure may be a check of the client's rights.
     const failure = call === "pool.write" || call === "step" ? this.#slips.values().next().value?.failure : null;
+    // A call that is only refused must not get the blame.
+    const running: Running = { call, trace: failure ? null : trace, isOwn };
     const result = this.#run(running, failure ? () => Promise.reject(failure.error as Error) : run, () => promise);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
     return promise;

@@ -5,6 +5,7 @@ import { nearestPlace, placeOfCall } from "../../../shared/runtime/application-p
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import type { PoolCalls, Slip } from "./pool-calls.ts";
+import { placeOfRoute } from "./route-place.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
@@ -43,7 +44,8 @@ export class SlipLog {
 
   /** `request`: `null` for a timer, a listener or a WebSocket. */
   failed({ call, place, failure, isAwaited }: Slip, request: FastifyRequest | null): void {
-    this.#log.error({ err: failure?.error, call, place, isAwaited, ...fieldsOf(request) }, SLIP_FAILED);
+    const route = place === null && request !== null ? placeOfRoute(request) : undefined;
+    this.#log.error({ err: failure?.error, call, place, route, isAwaited, ...fieldsOf(request) }, SLIP_FAILED);
   }
 
   /** `request`: method and path; `null`: none. */

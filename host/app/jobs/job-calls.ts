@@ -54,6 +54,11 @@ export class JobCalls {
     if (slip?.failure) throw slip.failure.error;
   }
 
+  /** Call it with what the job has thrown. A step or write may only have passed on the failure of a call without `await`. */
+  findSlip(error: unknown): void {
+    if (this.#slip === null && this.#calls.takeSlip()?.failure?.error !== error) this.#slip = null;
+  }
+
   /** `callee`: the function that the job has called. */
   track<Value>(call: string, callee: (...args: never[]) => unknown, run: () => Promise<Value>): Promise<Value> {
     const trace = traceCall(callee);

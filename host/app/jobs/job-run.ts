@@ -155,6 +155,7 @@ export class JobRun {
           if (this.#end === null) findReturnedStatement(name, result);
           this.calls.findUnawaited();
         } catch (error) {
+          calls.findSlip(error);
           // A promise in place of rows gives such an error. After another one the `await` may just not have been reached.
           if (error instanceof TypeError && error.cause === undefined) this.calls.findUnawaited();
           throw error;

@@ -104,7 +104,21 @@ const told: [string, string, string, string][] = [
     "where an `await` is missing, although all went well",
     line({ level: 40, msg: SLIP_WAITED, method: "POST", path: "/", call: "pool.write", place: "/a/app.ts:6:1" }),
     "trouble",
-    "POST /: the answer waited for pool.write. Is an `await` missing at /a/app.ts:6:1, or where that function is called?",
+    "POST /: the answer waited for pool.write. Is an `await` missing at /a/app.ts:6:1, or where that function is called? After a failed Promise.all this is normal",
+  ],
+  [
+    "the route of a helper whose error names no line",
+    line({
+      level: 50,
+      msg: SLIP_FAILED,
+      method: "POST",
+      path: "/",
+      call: "an async function",
+      route: "/a/app.ts:6:1",
+      reason: "x",
+    }),
+    "trouble",
+    "POST /: an async function without `await` failed in the route at /a/app.ts:6:1: x",
   ],
   [
     "where an `await` is missing, although the call had ended",

@@ -135,7 +135,7 @@ it.each([
 );
 
 it.each([
-  ["/caught", "no such table"],
+  ["/caught", "the handler answered with status 500. Earlier it caught this, which may be unrelated: no such table"],
   ["/plain/500", "the handler answered with status 500"],
   ["/plain/503", null],
   ["/plain/404", null],

@@ -1,7 +1,7 @@
 /** Each route forgets an `await` in another way, or only seems to. */
 import { EventEmitter, once } from "node:events";
 import { createReadStream } from "node:fs";
-import { unlink } from "node:fs/promises";
+import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -355,6 +355,9 @@ export default (async (app, { pool }) => {
   });
   app.post("/lost-mail", async () => void new Promise((_, reject) => connect("/nowhere/mail").on("error", reject)));
   app.post("/lost-fetch", async () => void new Response("<html>").json());
+  app.post("/timed-out", async () => void once(new EventTarget(), "never", { signal: AbortSignal.timeout(1) }));
+  app.post("/full-disk", async () => void writeFile("/dev/full", "a"));
+  app.post("/in-hook", { onRequest: async () => void Promise.reject(new Error("no audit")) }, async () => "ok");
   app.post("/unchecked", async (request) => {
     void Promise.reject(Object.assign(new Error("who are you"), { statusCode: 401 }));
     await new Promise((resolve) => setTimeout(resolve, 1));

@@ -413,7 +413,7 @@ it("a helper without `await` that throws after its write fails the request, and 
   expect(host.exitCode).toBeNull();
 });
 
-it.each(["/own-error", "/lost-fetch", "/lost-mail"])(
+it.each(["/own-error", "/lost-fetch", "/timed-out", "/lost-promise", "/in-hook", "/lost-mail"])(
   "a helper without `await` that fails before any call ends no host: %s",
   async (path) => {
     await post(path);
@@ -428,7 +428,7 @@ it("a write does not begin after a check without `await` has failed", async () =
 });
 
 it("any other unhandled error ends the process, as in Node.js", async () => {
-  await post("/lost-promise").catch(() => undefined);
+  await post("/full-disk").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
   expect(host.exitCode).toBe(70);
   expect(errors.join("\n")).toContain("(HS_APP_CRASHED)");
@@ -442,14 +442,14 @@ it("a use of db in a timer that nobody catches is blamed on its line", async () 
   expect(errors.join("\n")).toContain(placeOf("/in-a-timer", "db.exec"));
 });
 
-it.each(["/lost-promise", "/lost-stream"])(
+it.each(["/full-disk", "/lost-stream"])(
   "a crash without a line is blamed on the application and on %s",
   async (path) => {
     await start();
     errors.splice(0);
     await post(path).catch(() => undefined);
     await until(() => errors.some((line) => /\(HS_\w+\)/.test(line)));
-    expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENOENT.*\\(HS_APP_CRASHED\\)`));
+    expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENO(?:ENT|SPC).*\\(HS_APP_CRASHED\\)`));
   },
 );
 

@@ -24,14 +24,17 @@ test("a job that ends its process with an error that nobody catches is set aside
   expect(job?.error).toMatch(/^it ended its process with exit code 1 at .*job-worker\.ts:\d+:\d+: no ink$/);
 });
 
-test("a helper without await that fails ends only the attempt of its job, before complete", async () => {
-  await add("impatient");
-  await ended();
-  expect(await jobs()).toMatchObject([{ state: "done", token: 2 }]);
-  expect(await effects()).toHaveLength(1);
-  const failed = { msg: "a job of the application failed", job: "impatient", reason: "no paper", call: OWN_CODE };
-  expect(errors).toContainEqual(expect.objectContaining(failed));
-});
+test.each(["complete", "step"])(
+  "a helper without await that fails ends only the attempt of its job, before %s",
+  async (data) => {
+    await add("impatient", { data });
+    await ended();
+    expect(await jobs()).toMatchObject([{ state: "done", token: 2 }]);
+    expect(await effects()).toHaveLength(1);
+    const failed = { msg: "a job of the application failed", job: "impatient", reason: "no paper", call: OWN_CODE };
+    expect(errors).toContainEqual(expect.objectContaining(failed));
+  },
+);
 
 test("a job whose handler of an event throws is named in the log with the line", async () => {
   await add("deaf");

@@ -160,9 +160,10 @@ export default runJobs({
   },
   /** Does not await a helper that fails in the first attempt. */
   impatient: {
-    run: async ({ token, id, complete }) => {
+    run: async ({ token, id, data, step, complete }) => {
       if (token === 1) void Promise.reject(new Error("no paper"));
       await sleep(10);
+      if (data === "step") await step("print", () => null);
       await complete(effect(id));
     },
   },
