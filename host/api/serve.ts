@@ -3,7 +3,7 @@
  * one process without vault and failover. Application, pool and answers are the same in both cases.
  */
 import { resolve } from "node:path";
-import { appPath } from "../../shared/config/app-path.ts";
+import { appPath } from "../../shared/config/pool-of.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
 import { commonJsExports } from "../app/modules/common-js-exports.ts";

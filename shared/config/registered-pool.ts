@@ -1,7 +1,7 @@
 /** Turns a pool that was added at run time into a configured pool, with the rows of the configuration file. */
 import type { PoolRegistration } from "./pool-registration.ts";
 import { valuesFrom } from "./config-values.ts";
-import { poolAt } from "./load-config.ts";
+import { poolAt } from "./pool-of.ts";
 import type { PoolConfig } from "./settings/config.ts";
 
 /** Everything else is as in `poolDefaults`. */

@@ -15,7 +15,7 @@ import { configHash } from "../config/config-hash.ts";
 import { checkRules } from "../config/config-rules.ts";
 import { ConfigValues } from "../config/config-values.ts";
 import type { Config, HostConfig, PoolConfig } from "../config/settings/config.ts";
-import { preferredByMode } from "../config/load-config.ts";
+import { preferredByMode } from "../config/pool-of.ts";
 import { registeredNode } from "../config/registered-node.ts";
 import { registeredPool } from "../config/registered-pool.ts";
 
