@@ -24,6 +24,10 @@ export interface StatusReporterOptions {
  * over, their roles change hundreds of times a second. Proxies also learn from the answers to their orders.
  */
 const MIN_GAP_MS_PER_POOL = 0.1;
+/** A new host is no candidate until others know that it has written to the vault, and has read the end of each journal. */
+const EAGER_MS = 25;
+const CURRENT_MS = 1000;
+const MAX_EAGER_REPORTS = 20;
 
 export class StatusReporter {
   readonly #options: StatusReporterOptions;
@@ -33,12 +37,14 @@ export class StatusReporter {
   #nextMs = Number.NEGATIVE_INFINITY;
   /** A role has changed since the last report, which was too recent for another one. */
   #isDue = false;
+  /** How many reports may still come early. */
+  #eagerReports = MAX_EAGER_REPORTS;
 
   constructor(options: StatusReporterOptions) {
     this.#options = options;
     this.#unlisten = options.scheduler.onRole(() => this.#onRole());
-    this.#timer = this.#schedule();
     this.#report();
+    this.#timer = this.#schedule();
   }
 
   stop(): void {
@@ -47,7 +53,10 @@ export class StatusReporter {
   }
 
   #schedule(): Cancel {
-    return atNextMoment(this.#options.clock, this.#options.intervalMs(), () => this.#reportAndSchedule());
+    const { clock, intervalMs } = this.#options;
+    if (this.#eagerReports === 0) return atNextMoment(clock, intervalMs(), () => this.#reportAndSchedule());
+    this.#eagerReports -= 1;
+    return clock.after(EAGER_MS, () => this.#reportAndSchedule());
   }
 
   #reportAndSchedule(): void {
@@ -73,6 +82,7 @@ export class StatusReporter {
     this.#isDue = false;
     control.publish(reports);
     const probed = probe.report();
+    if (probed.untried !== true && !reports.some(({ lagMs }) => lagMs > CURRENT_MS)) this.#eagerReports = 0;
     control.probe(probed);
     scheduler.probed(probed);
     this.#options.onProbe?.(probed);

@@ -8,6 +8,9 @@ import { killSelf } from "../../../shared/runtime/kill-self.ts";
 /** The process that holds the pipe sets it to `1`. Without it a node ignores standard input. */
 export const PARENT_PIPE = "HOTSPARE_PARENT_PIPE";
 
+/** With `1` a host begins only when a line arrives on that pipe. */
+export const WAITS_FOR_PARENT = "HOTSPARE_WAITS_FOR_PARENT";
+
 /** More than a host or a proxy needs to stop in order. */
 const STOP_WAIT_MS = 20_000;
 

@@ -11,7 +11,7 @@ import { dirname } from "node:path";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { RestartBackoff, type BackoffOptions } from "../../../shared/runtime/supervised-process.ts";
-import { PARENT_PIPE } from "../process/stop-with-parent.ts";
+import { PARENT_PIPE, WAITS_FOR_PARENT } from "../process/stop-with-parent.ts";
 import { LogTail } from "./log-tail.ts";
 import { pauseProcess, type PausedProcess } from "./paused-process.ts";
 
@@ -52,6 +52,8 @@ export class LocalNode {
   readonly #options: LocalNodeOptions;
   #tail: LogTail;
   #child: ChildProcess | null = null;
+  /** See `prepare`. */
+  #next: ChildProcess | null = null;
   #hasStarted = false;
   #exited: Promise<void> = Promise.resolve();
   #paused: PausedProcess | null = null;
@@ -91,18 +93,19 @@ export class LocalNode {
     return this.#paused !== null;
   }
 
+  /** Lets the next process load Hotspare in advance, which is half of its start. It reads neither configuration nor application yet. */
+  prepare(): void {
+    if (this.#next !== null || this.#stopping || !existsSync(this.log)) return;
+    const next = (this.#next = this.#spawn({ [WAITS_FOR_PARENT]: "1" }));
+    const forget = (): void => void (this.#next === next && (this.#next = null));
+    next.once("error", forget).once("exit", forget);
+  }
+
   start(): void {
-    const { id, kind, config, program, env, log } = this.#options;
-    if (!existsSync(log)) this.#beginLog();
-    const [node, ...main] = program;
-    const output = openSync(log, "a");
-    const child = spawn(node, [...main, kind, "--id", id, "--config", config], {
-      stdio: ["pipe", output, output],
-      env: { ...env, [PARENT_PIPE]: "1" },
-      detached: true,
-    });
-    closeSync(output);
-    child.stdin?.on("error", () => undefined);
+    if (!existsSync(this.log)) this.#beginLog();
+    const child = this.#next ?? this.#spawn();
+    this.#next?.stdin?.write("\n");
+    this.#next = null;
     this.#child = child;
     this.#hasStarted = true;
     this.#backoff.started();
@@ -120,9 +123,34 @@ export class LocalNode {
     });
   }
 
+  #spawn(more: Env = {}): ChildProcess {
+    const { id, kind, config, program, env, log } = this.#options;
+    const [node, ...main] = program;
+    const output = openSync(log, "a");
+    const child = spawn(node, [...main, kind, "--id", id, "--config", config], {
+      stdio: ["pipe", output, output],
+      env: { ...env, ...more, [PARENT_PIPE]: "1" },
+      detached: true,
+    });
+    closeSync(output);
+    child.stdin?.on("error", () => undefined);
+    return child;
+  }
+
+  #dropNext(): void {
+    this.#next?.kill("SIGKILL");
+    this.#next = null;
+  }
+
+  /** Passes on the lines that the node has just written. */
+  readLog(): void {
+    if (!this.#stopping) this.#tail.read();
+  }
+
   /** Somebody has deleted the logs, which still have what nobody has read. */
   #beginLog(): void {
     const { log: file, clock, line } = this.#options;
+    this.#dropNext();
     this.#tail.stop();
     mkdirSync(dirname(file), { recursive: true });
     closeSync(openSync(file, "a"));
@@ -152,6 +180,7 @@ export class LocalNode {
   /** If it ends, it does not start again. */
   leave(): void {
     this.#stopping = true;
+    this.#dropNext();
     this.#restart();
   }
 

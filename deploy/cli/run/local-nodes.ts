@@ -164,11 +164,11 @@ export class LocalNodes {
         const news = summarizeLine(line, id);
         // A host that waits at its start does not listen yet.
         if (kind === "proxy" || news?.text.includes(ONLY_STARTS) === false) this.#starting.delete(id);
-        if (news?.follows !== undefined || news?.serves !== undefined) this.#renewal.ready(node);
         if (news?.serves !== undefined) {
           this.#primaries.set(news.serves, node);
           this.#startOthers();
         }
+        if (this.#options.isWatched && (news?.follows ?? news?.serves) !== undefined) this.#renewal.ready(node);
         if (news) this.#tell(news, node);
         else if (kind === "host" && this.#options.isWatched) this.#showPrint(line, node);
       },

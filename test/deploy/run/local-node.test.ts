@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { LocalNode } from "../../../deploy/cli/run/local-node.ts";
@@ -28,4 +29,30 @@ test("a node with new code restarts as soon as at first, however often the old c
   node.renew("SIGKILL");
   await until(() => delays.length === 4);
   expect(delays).toEqual([1000, 2000, 4000, 1000]);
+});
+
+test("a prepared process waits, becomes the node at its next start, and does not outlive a stop", async () => {
+  const lines: string[] = [];
+  const script = 'echo "waits $$"; read go; echo "runs $$"; exec cat';
+  const node = new LocalNode({
+    id: "host-b",
+    kind: "host",
+    config: "hotspare.yaml",
+    log: join(folder, "host-b.log"),
+    program: ["sh", "-c", script],
+    env: process.env,
+    clock: still,
+    line: (line) => void lines.push(line),
+    ended: () => undefined,
+  });
+  const told = (count: number): Promise<void> => until(() => (node.readLog(), lines.length === count));
+  node.prepare();
+  await told(1);
+  node.start();
+  await told(2);
+  expect(lines).toEqual([`waits ${node.pid}`, `runs ${node.pid}`]);
+  node.prepare();
+  await told(3);
+  await node.stop(0);
+  await until(() => !existsSync(`/proc/${lines[2]?.slice("waits ".length)}`));
 });

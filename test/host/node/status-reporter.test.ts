@@ -7,13 +7,13 @@ import { HandClock } from "../replica/hand-clock.ts";
 
 const PROBE = { ok: true, ageMs: 0, latencyMs: 0, reason: null, distrusted: false };
 
-function reporter(pools: number) {
+function reporter(pools: number, lagMs = 0) {
   const clock = new HandClock();
   const published: number[] = [];
   let [changeRole, slot] = [() => {}, 0];
   const made = new StatusReporter({
     scheduler: {
-      reports: () => Array.from({ length: pools }, (): PoolReport => ({ ...POOL, slot })),
+      reports: () => Array.from({ length: pools }, (): PoolReport => ({ ...POOL, slot, lagMs })),
       onRole: (listener) => {
         changeRole = listener;
         return () => undefined;
@@ -51,4 +51,13 @@ test("the status reporter sends reports at intervals while nothing changes", asy
   stop();
   await clock.pass(800);
   expect(published).toHaveLength(3);
+});
+
+test("the status reporter of a host that has not read its journal yet reports sooner, for a limited time", async () => {
+  const { clock, published, stop } = reporter(1, 60_000);
+  await clock.pass(100);
+  expect(published).toHaveLength(5);
+  await clock.pass(1100);
+  expect(published).toHaveLength(23);
+  stop();
 });

@@ -13,6 +13,10 @@ export interface WatchedHost {
   readonly pid: number | null;
   /** Starts it anew `afterMs` after it has ended by `signal`. Returns `false` if it was never started, or must stop. */
   renew(signal: NodeJS.Signals, afterMs?: number): boolean;
+  /** Makes its next start shorter. */
+  prepare?(): void;
+  /** Looks at once whether it has become ready. */
+  readLog?(): void;
 }
 
 export interface AppRenewalOptions {
@@ -62,6 +66,7 @@ export class AppRenewal {
     // A host that hands its pools over becomes a standby just before it ends, and its last lines may be read afterwards.
     if (host.pid === null || this.#isLeaving(host)) return;
     this.#ready.add(host);
+    this.#prepareNext();
     if (this.#isUnfinished && !this.#isBusy && !this.#options.serves(host)) void this.#finish(host);
   }
 
@@ -69,6 +74,12 @@ export class AppRenewal {
   changed(path: string): void {
     this.#changed = path;
     if (!this.#isBusy) void this.#renewWhileChanged();
+  }
+
+  /** Only when all hosts have started, because it would slow them down. */
+  #prepareNext(): void {
+    const { hosts, serves } = this.#options;
+    if (hosts.every((host) => this.#ready.has(host))) (hosts.find((host) => !serves(host)) ?? hosts[0])?.prepare?.();
   }
 
   async #finish(standby: WatchedHost): Promise<void> {
@@ -149,7 +160,10 @@ export class AppRenewal {
   /** Returns also if all of them have ended, or the code has changed again. */
   async #untilOneIsReady(hosts: readonly WatchedHost[]): Promise<void> {
     const isReady = (host: WatchedHost): boolean => this.#ready.has(host);
-    while (this.#goesOn(hosts) && !hosts.some(isReady)) await sleep(this.#options.clock, LOOK_MS);
+    while (this.#goesOn(hosts) && !hosts.some(isReady)) {
+      await sleep(this.#options.clock, LOOK_MS);
+      for (const host of hosts) host.readLog?.();
+    }
   }
 
   /** A host follows also with a schema that it could not apply. Tells the user if none can serve. */
