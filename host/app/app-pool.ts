@@ -238,7 +238,7 @@ export class AppPool implements Pool {
   #call(event: PoolEvent, listener: () => unknown): void {
     const failed = (err: unknown): void => this.#log.error({ err, event, place: nearestPlace(err) }, LISTENER_FAILED);
     try {
-      const result = PoolCalls.apart(listener);
+      const result = this.#watch === null ? PoolCalls.apart(listener) : this.#watch.background.enter(listener);
       // Otherwise each host that takes over would end with the same error.
       if (result instanceof Promise) result.catch(failed);
     } catch (error) {

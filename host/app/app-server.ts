@@ -29,7 +29,7 @@ import type { Files } from "./files.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
-import type { LoadedApp } from "./app.ts";
+import type { App, LoadedApp } from "./app.ts";
 import {
   explainMissingTable,
   logHandledError,
@@ -116,7 +116,11 @@ export class AppServer {
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
     try {
-      await server.fastify.register(async (app) => await options.app.register(app, { pool, settings, clock }));
+      await server.fastify.register(async (app) => {
+        const register = (): ReturnType<App> => options.app.register(app, { pool, settings, clock });
+        // Each host would end with the same failure of a timer.
+        await (OWN_APPS.has(options.app.name) ? register() : background.enter(register));
+      });
       for (const context of contexts) replaceDefaultParsers(context);
       answerUnknownRoutes(server.fastify);
       await server.fastify.ready();

@@ -358,6 +358,13 @@ export default (async (app, { pool }) => {
   app.post("/timed-out", async () => void once(new EventTarget(), "never", { signal: AbortSignal.timeout(1) }));
   app.post("/full-disk", async () => void writeFile("/dev/full", "a"));
   app.post("/in-hook", { onRequest: async () => void Promise.reject(new Error("no audit")) }, async () => "ok");
+  const timer = Promise.withResolvers<void>();
+  void timer.promise.then(() => Promise.reject(new Error("no report")));
+  app.post("/in-task", async () => timer.resolve());
+  app.post("/in-listener", async (request) => {
+    const stop = pool.on("change", () => (stop(), void Promise.reject(new Error("no cache"))));
+    await pool.write(request, (db) => db.exec("insert into t (name) values ('listened')"));
+  });
   app.post("/unchecked", async (request) => {
     void Promise.reject(Object.assign(new Error("who are you"), { statusCode: 401 }));
     await new Promise((resolve) => setTimeout(resolve, 1));

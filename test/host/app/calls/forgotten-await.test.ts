@@ -413,14 +413,20 @@ it("a helper without `await` that throws after its write fails the request, and 
   expect(host.exitCode).toBeNull();
 });
 
-it.each(["/own-error", "/lost-fetch", "/timed-out", "/lost-promise", "/in-hook", "/lost-mail"])(
-  "a helper without `await` that fails before any call ends no host: %s",
-  async (path) => {
-    await post(path);
-    await until(() => missing().length === 1);
-    expect(await names()).toContain("good");
-  },
-);
+it.each([
+  "/own-error",
+  "/lost-fetch",
+  "/timed-out",
+  "/lost-promise",
+  "/in-hook",
+  "/in-task",
+  "/in-listener",
+  "/lost-mail",
+])("a helper without `await` that fails before any call ends no host: %s", async (path) => {
+  await post(path);
+  await until(() => missing().length === 1);
+  expect(await names()).toContain("good");
+});
 
 it("a write does not begin after a check without `await` has failed", async () => {
   expect(await post("/unchecked")).toBe("401");
