@@ -200,7 +200,8 @@ function mendOf({ silent, fresh, replaced, full, isLost }: Troubled, here: strin
     )
       return `check the network of ${here} first: none of them can be reached from it. If it works, ${start}`;
     if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
-    const log = `${start}; ${silent.length === 1 ? "its log says" : "their logs say"} what is wrong, such as a full or read-only disk`;
+    const units = silent.map(({ id }) => `hotspare-member@${id}`).join(", or ");
+    const log = `${start}; ${silent.length === 1 ? "its log says" : "their logs say"} what is wrong, such as a full or read-only disk. Under systemd use systemctl restart ${units}`;
     return isLost ? log : `${log}. ${lost}`;
   }
   // A member whose disk is not mounted begins anew in the folder below the mount.

@@ -271,7 +271,9 @@ export function vaultCure(facts: DoctorFacts, ofShare: string): string {
   if (members.length === 0) return shareCure(reasons.join(" "), ofShare);
   const strangers = strangersHere(members);
   const missing = members.filter((one) => one.state !== "votes" && !strangers.includes(one)).map(({ id }) => id);
-  if (missing.length > 0) return `bring the missing members of the vault back: ${missing.join(" and ")}`;
+  // A member that the others do not trust cannot vote either.
+  if (missing.length > 0 && strangers.length === 0)
+    return `bring the missing members of the vault back: ${missing.join(" and ")}`;
   // Members that answer with a refusal have a network.
   const ofStrangers = strangers.length > 0 ? membersRemark(members).mend : null;
   return ofStrangers ?? `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
