@@ -60,6 +60,8 @@ const PROBE_BUDGET_MS = 1000;
 const MIN_PROBE_MS = 10;
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 250;
+/** So many requests try a primary that refuses again and again. The TLS handshakes of all would keep the proxy busy. */
+const SCOUTS = 2;
 const EXPIRY_STEP_MS = 20;
 
 export class PoolGate {
@@ -194,7 +196,9 @@ export class PoolGate {
 
   /** Ends the pause, because the primary answered. */
   resetBackoff(): void {
+    const wasLimited = this.#backoffMs === MAX_BACKOFF_MS;
     this.#backoffMs = MIN_BACKOFF_MS;
+    if (wasLimited) this.#release();
   }
 
   /** Applies new limits to new requests; waiting ones stay. */
@@ -242,7 +246,7 @@ export class PoolGate {
 
   #releaseOne(): boolean {
     if (this.#route === null || this.#backoff !== null || this.#released >= this.#maxReleased) return false;
-    if (this.#sliceUsed >= SLICE) return false;
+    if (this.#sliceUsed >= SLICE || (this.#backoffMs === MAX_BACKOFF_MS && this.#released >= SCOUTS)) return false;
     const [suspect] = this.#triesSuspects ? this.#suspects.release(1) : [];
     const next = suspect ?? this.#queue.release(1)[0];
     if (next === undefined) return false;

@@ -5,6 +5,7 @@ import { afterReading } from "../../../../shared/after-reading.ts";
 import type { Clock } from "../../../../shared/clock.ts";
 import { parseNodeId } from "../../../../shared/ids.ts";
 import { PoolGate, type OpenRoute, type ParkedRequest } from "../../../../proxy/relay/request/park-requests.ts";
+import { HandClock } from "../../../host/replica/hand-clock.ts";
 import { LateClock } from "../../../late-clock.ts";
 import { until } from "../../../until.ts";
 
@@ -127,4 +128,21 @@ describe("a waiting request whose time ends while the proxy does not run", () =>
     await until(() => asker.went.length === 1);
     proxy.close();
   });
+});
+
+it("a primary that refuses again and again is tried by two requests, and by the others when it answers", async () => {
+  const [clock, route] = [new HandClock(), at(A, 1)];
+  const gate = new PoolGate(BOUNDS, clock, 128);
+  gate.setRoute(route);
+  for (let refusals = 0; refusals < 5; refusals += 1) {
+    gate.backOff(route);
+    await clock.pass(250);
+  }
+  gate.backOff(route);
+  const askers = Array.from({ length: 8 }, () => new Asker(null));
+  for (const asker of askers) gate.enter(asker, 1, 30_000);
+  await clock.pass(250);
+  expect(gone(askers)).toBe(2);
+  gate.resetBackoff();
+  await until(() => gone(askers) === 8);
 });
