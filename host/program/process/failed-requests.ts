@@ -15,6 +15,8 @@ const PRINTED_MS = 100;
 /** The log names so many failed requests in this time. */
 const MAX_FAILED = 10;
 const GAP_MS = 1000;
+/** A server prints an error just before it responds with it. */
+const EARLY_MS = 300;
 const MAX_NAMED_ERRORS = 3;
 
 export class FailedRequests {
@@ -54,8 +56,11 @@ export class FailedRequests {
       const isAlone =
         this.#lastUntilMs < sentMs &&
         failed.every((one) => one.line === line || one.untilMs < sentMs || one.sentMs > untilMs);
+      const isEarly = errors.length > 0 && !this.#errors.some(({ atMs }) => atMs > untilMs - EARLY_MS && atMs <= untilMs);
+      // A host gives 502 only after it has waited whether the server ends.
+      const doubt = isAlone && isEarly && status !== 502 ? ". It came a while before the response, perhaps from another request" : "";
       const [method, path] = line.split(" ");
-      this.#log.warn({ method, path, reason: `status ${status}. ${errorsText(errors, isAlone)}` }, "a request failed");
+      this.#log.warn({ method, path, reason: `status ${status}. ${errorsText(errors, isAlone)}${doubt}` }, "a request failed");
     }
     this.#lastUntilMs = failed.at(-1)?.untilMs ?? this.#lastUntilMs;
   }

@@ -308,3 +308,13 @@ test("the log does not blame a slow request for the error of one that it has nam
   });
   expect(told).toEqual([expect.stringContaining("The last error"), expect.stringContaining("Other requests failed")]);
 });
+
+test("the log doubts an error that came long before the response", async () => {
+  const told = await toldAfter(async () => {
+    const sentMs = clock.monotonicMs();
+    health.onLine("Error: cache miss");
+    await clock.pass(1000);
+    answer("GET /slow", 500, sentMs);
+  });
+  expect(told).toEqual([expect.stringContaining("perhaps from another request")]);
+});
