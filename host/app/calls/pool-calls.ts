@@ -21,7 +21,7 @@ export interface Slip {
 
 interface Running {
   readonly call: string;
-  readonly trace: CallTrace | null;
+  trace: CallTrace | null;
   /** Whether the application named the request, so that the call cannot be one of a task that goes on for ever. */
   readonly isOwn: boolean;
 }
@@ -112,6 +112,11 @@ export class PoolCalls {
     return this.#running.size === 0 && this.#slips.size === 0 && this.#fresh === 0;
   }
 
+  /** Whether something has failed that nobody handles at present. */
+  get hasSlip(): boolean {
+    return this.#slips.size > 0;
+  }
+
   /** The calls that still run. After a failure awaited ones do not count, because `Promise.all` has left them behind. */
   get open(): readonly Slip[] {
     return [...this.#running].filter((call) => this.lastFailure === null || this.#unused.has(call)).map(slipOf);
@@ -134,11 +139,9 @@ export class PoolCalls {
   ): Promise<Value> {
     if (!this.#hasBegun) this.#options.onFirst?.();
     this.#hasBegun = true;
-    // With `await` the code would not have come so far: the failure may be a check of the client's rights.
-    const failure = call === "pool.write" || call === "step" ? this.#slips.values().next().value?.failure : null;
-    // A call that is only refused must not get the blame.
-    const running: Running = { call, trace: failure ? null : trace, isOwn };
-    const result = this.#run(running, failure ? () => Promise.reject(failure.error as Error) : run, () => promise);
+    const running: Running = { call, trace, isOwn };
+    const checked = this.#slips.size === 0 ? run : (): Promise<Value> => this.#unlessSlipped(running, run);
+    const result = this.#run(running, checked, () => promise);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
     return promise;
   }
@@ -164,6 +167,20 @@ export class PoolCalls {
     this.#slips.clear();
     for (const slip of slips) this.#options.tell(slip);
     return slips[0] ?? null;
+  }
+
+  /** With `await` the code would not have come so far: the failure may be a check of the client's rights. */
+  async #unlessSlipped<Value>(running: Running, run: () => Promise<Value>): Promise<Value> {
+    // The application may just have caught it, which Node.js says later.
+    await nextTurn();
+    // A job may begin a step early, and await it after others.
+    const stops = ({ call }: Slip): boolean =>
+      running.call === "pool.write" || (running.call === "step" && call !== "step");
+    const failure = [...this.#slips.values()].find(stops)?.failure;
+    if (!failure) return await run();
+    // A call that is only refused must not get the blame.
+    running.trace = null;
+    throw failure.error;
   }
 
   /** Nobody asks for a call without a place, or after the answer. */

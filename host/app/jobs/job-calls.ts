@@ -2,6 +2,7 @@
  * What one attempt of a job calls: the attempt does not end before them, and fails if one fails that the job did not
  * await. Errors come from the host without a stack, so each call also remembers where it stands.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import type { WorkerPool } from "../app-worker.ts";
 import { findRepeatedStatement, tellOnce } from "../calls/dropped-jobs.ts";
@@ -49,7 +50,9 @@ export class JobCalls {
   }
 
   /** @throws the first failure that nobody has handled so far */
-  refuseAfterSlip(): void {
+  async refuseAfterSlip(): Promise<void> {
+    // The job may just have caught it, which Node.js says later.
+    if (this.#calls.hasSlip) await nextTurn();
     const slip = this.#calls.takeSlip();
     if (slip?.failure) throw slip.failure.error;
   }

@@ -59,8 +59,9 @@ export class JobRun {
   #isEnded = false;
   /** Names of the steps of this attempt that have not failed. */
   readonly #steps = new Set<string>();
-  /** Names of the steps that were called, and whose work has not begun. After the end of the job it never would. */
-  readonly #waiting = new Set<string>();
+  /** Steps that were called, and whose work has not begun. After the end of the job it never would. */
+  readonly #waiting = new Map<string, { readonly reading: Promise<unknown>; readonly ended: number }>();
+  #endedSteps = 0;
   /** Steps that have not ended. */
   readonly #working = new Set<Promise<unknown>>();
   /** Why this attempt may do nothing more; `null`: it may. */
@@ -190,8 +191,11 @@ export class JobRun {
 
   #complete(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
     if (this.#over !== null) return Promise.reject(this.#wrong(`complete was called, but ${this.#over}`));
-    if (this.#end !== null)
-      return Promise.reject(this.#wrong("complete was called twice. Call it once, with all statements"));
+    if (this.#end !== null) {
+      const twice = this.#wrong("complete was called twice. Call it once, with all statements");
+      // If the first call has failed, its error says more.
+      return this.#end.then(() => Promise.reject(twice));
+    }
     const end = this.#commitEnd(statements, callee);
     this.#end = end;
     // `perform` waits for it, too.
@@ -201,10 +205,12 @@ export class JobRun {
 
   async #commitEnd(statements: readonly Query[], callee: RunningJob["complete"]): Promise<void> {
     this.#options.client.check?.(statements, callee);
-    this.calls.refuseAfterSlip();
-    const [waiting] = this.#waiting;
+    const waiting = [...this.#waiting].find(([, { ended }]) => ended === this.#endedSteps)?.[0];
     if (waiting !== undefined)
       throw this.#wrong(`complete was called before step ${waiting} began. Write await before step`);
+    // Another step has ended since these were called, so `Promise.all` or `Promise.any` may have left them behind.
+    await Promise.allSettled([...this.#waiting.values()].map(({ reading }) => reading));
+    await this.calls.refuseAfterSlip();
     this.#options.onEnding();
     const hasSteps = this.claim.hasSteps || this.#steps.size > 0;
     await this.#options.ends.end(this.claim, { statements, hasSteps });
@@ -226,14 +232,15 @@ export class JobRun {
       throw error;
     } finally {
       this.#working.delete(working);
+      this.#endedSteps += 1;
     }
   }
 
   /** Returns the stored result also the first time, so that a job sees the same in each attempt. */
   async #stepOnce<Result>(title: string, work: () => Result | Promise<Result>): Promise<Result> {
     const { pool } = this.#options;
-    this.#waiting.add(title);
     const reading = this.#store(() => pool.read("linearizable", step(this.claim, title)));
+    this.#waiting.set(title, { reading, ended: this.#endedSteps });
     const [[known] = []] = await reading.finally(() => this.#waiting.delete(title));
     if (known === undefined || this.#over !== null)
       throw this.#wrong(`step ${title} was called, but ${this.#over ?? (this.#end === null ? LOST : COMPLETED)}`);

@@ -56,11 +56,18 @@ export class FailedRequests {
       const isAlone =
         this.#lastUntilMs < sentMs &&
         failed.every((one) => one.line === line || one.untilMs < sentMs || one.sentMs > untilMs);
-      const isEarly = errors.length > 0 && !this.#errors.some(({ atMs }) => atMs > untilMs - EARLY_MS && atMs <= untilMs);
+      const isEarly =
+        errors.length > 0 && !this.#errors.some(({ atMs }) => atMs > untilMs - EARLY_MS && atMs <= untilMs);
       // A host gives 502 only after it has waited whether the server ends.
-      const doubt = isAlone && isEarly && status !== 502 ? ". It came a while before the response, perhaps from another request" : "";
+      const doubt =
+        isAlone && isEarly && status !== 502
+          ? ". It came a while before the response, perhaps from another request"
+          : "";
       const [method, path] = line.split(" ");
-      this.#log.warn({ method, path, reason: `status ${status}. ${errorsText(errors, isAlone)}${doubt}` }, "a request failed");
+      this.#log.warn(
+        { method, path, reason: `status ${status}. ${errorsText(errors, isAlone)}${doubt}` },
+        "a request failed",
+      );
     }
     this.#lastUntilMs = failed.at(-1)?.untilMs ?? this.#lastUntilMs;
   }

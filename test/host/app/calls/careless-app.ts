@@ -365,6 +365,12 @@ export default (async (app, { pool }) => {
     const stop = pool.on("change", () => (stop(), void Promise.reject(new Error("no cache"))));
     await pool.write(request, (db) => db.exec("insert into t (name) values ('listened')"));
   });
+  app.post("/caught-late", async (request) => {
+    const early = Promise.reject(new Error("no rate"));
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    await early.catch(() => undefined);
+    await pool.write(request, (db) => db.exec("insert into t (name) values ('caught late')"));
+  });
   app.post("/unchecked", async (request) => {
     void Promise.reject(Object.assign(new Error("who are you"), { statusCode: 401 }));
     await new Promise((resolve) => setTimeout(resolve, 1));

@@ -428,6 +428,11 @@ it.each([
   expect(await names()).toContain("good");
 });
 
+it("a write begins just after the handler has caught an earlier failure", async () => {
+  await post("/caught-late");
+  expect(await names()).toContain("caught late");
+});
+
 it("a write does not begin after a check without `await` has failed", async () => {
   expect(await post("/unchecked")).toBe("401");
   expect(await names()).not.toContain("intruder");

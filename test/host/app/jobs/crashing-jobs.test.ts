@@ -36,6 +36,12 @@ test.each(["complete", "step"])(
   },
 );
 
+test("a job that catches the failure of a step later is done in its first attempt", async () => {
+  await add("postponing");
+  await ended();
+  expect(await jobs()).toMatchObject([{ state: "done", token: 1 }]);
+});
+
 test("a job whose handler of an event throws is named in the log with the line", async () => {
   await add("deaf");
   await ended();

@@ -1,14 +1,15 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import type { WorkerPool } from "../../../../host/app/app-worker.ts";
 import { JobEnds } from "../../../../host/app/jobs/job-ends.ts";
 import { JobRun } from "../../../../host/app/jobs/job-run.ts";
-import type { RunningJob } from "../../../../host/app/jobs/job.ts";
+import type { Job, RunningJob } from "../../../../host/app/jobs/job.ts";
 import * as sql from "../../../../host/app/jobs/tables/job-statements.ts";
 import { until } from "../../../until.ts";
 import { KeptPool } from "./kept-pool.ts";
 
 /** An attempt of the only job of a pool. `onWrite` is called before each commit. */
-function attempt(onWrite: () => void): { readonly kept: KeptPool; readonly run: JobRun } {
+function attempt(onWrite: () => void, onRead?: () => Promise<void>): { readonly kept: KeptPool; readonly run: JobRun } {
   const kept = new KeptPool();
   onTestFinished(() => kept[Symbol.dispose]());
   kept.commit("insert into jobs (id, name, data, state, priority, due_ms) values ('a', 'pay', '1', 'waiting', 0, 0)");
@@ -18,7 +19,11 @@ function attempt(onWrite: () => void): { readonly kept: KeptPool; readonly run: 
     onWrite();
     return { value: kept.commit(...queries), lsn: 0, replayed: false };
   };
-  const pool: WorkerPool = { id: "main", read: async (_, ...queries) => kept.commit(...queries), write };
+  const pool: WorkerPool = {
+    id: "main",
+    read: async (_, ...queries) => (await onRead?.(), kept.commit(...queries)),
+    write,
+  };
   const shared = { pool, clock: kept.clock, signal: new AbortController().signal };
   const hooks = { onEnding: () => undefined, onTimeout: () => undefined, onLate: () => undefined };
   const run = new JobRun(claim, { ...shared, ...hooks, client: pool, ends: new JobEnds(shared), timeoutMs: 60_000 });
@@ -101,4 +106,40 @@ test("a step whose result cannot be stored says that its work will be repeated",
   await expect(performed).rejects.toThrow(
     /circular .* \(step mail has done its work, and the next attempt repeats it\)/,
   );
+});
+
+/** Returns "done", or the error of the attempt. */
+async function endOf({ kept, run }: ReturnType<typeof attempt>, job: Job["run"]): Promise<string> {
+  let end = "";
+  run.perform({ run: job }).then(
+    () => (end = "done"),
+    (error: unknown) => (end = String(error)),
+  );
+  await until(async () => (await kept.clock.pass(10), end !== ""));
+  return end;
+}
+
+test("a step that a failed Promise.all has left behind begins before the job ends", async () => {
+  const sent: string[] = [];
+  const pauses = [0, 30];
+  const slow = attempt(
+    () => undefined,
+    () => sleep(pauses.shift()),
+  );
+  const end = await endOf(slow, async ({ step, complete }) => {
+    const steps = [step("bad", () => Promise.reject(new Error("no address"))), step("good", () => sent.push("good"))];
+    await Promise.all(steps).catch(() => undefined);
+    await complete();
+  });
+  expect([end, sent]).toEqual(["done", ["good"]]);
+});
+
+test("a second complete does not hide why the first has failed", async () => {
+  const job: Job["run"] = ({ complete }) => complete("delete from nowhere").catch(() => complete());
+  expect(
+    await endOf(
+      attempt(() => undefined),
+      job,
+    ),
+  ).toContain("no such table: nowhere");
 });

@@ -167,6 +167,16 @@ export default runJobs({
       await complete(effect(id));
     },
   },
+  /** Awaits a failed step only after others. */
+  postponing: {
+    run: async ({ id, step, complete }) => {
+      const early = step("early", () => Promise.reject(new Error("no stamp")));
+      await step("wait", () => sleep(20));
+      await step("next", () => null);
+      await early.catch(() => undefined);
+      await complete(effect(id));
+    },
+  },
   /** Throws in the handler of an event. */
   deaf: {
     run: () =>
