@@ -4,6 +4,7 @@
  * over, and are killed if it is deposed, because the next primary starts its own.
  */
 import { existsSync } from "node:fs";
+import { mayRead } from "../../../shared/local-files.ts";
 import type { Clock } from "../../../shared/clock.ts";
 import type { WorkersConfig } from "../../../shared/config/settings/config.ts";
 import type { Log } from "../../../shared/log.ts";
@@ -67,9 +68,10 @@ export class AppWorkers {
     const problem = this.#slots.map((slot) => slot.problem).find((one) => one !== null);
     const { module } = this.#options;
     // A standby starts no worker, so nobody would miss the file before a takeover.
-    this.#hasModule ||= existsSync(module);
+    this.#hasModule ||= mayRead(module);
     if (problem === undefined && this.#hasModule) return null;
-    const text = problem === undefined ? "is missing on this machine" : `ends again and again: ${problem}`;
+    const missing = `is missing on this machine${existsSync(module) ? " for the user of the host, who may not read it" : ""}`;
+    const text = problem === undefined ? missing : `ends again and again: ${problem}`;
     return `the worker ${module} ${text}`.slice(0, MAX_PROBLEM_LETTERS);
   }
 
