@@ -30,6 +30,8 @@ type Purpose = "try" | "move" | "repeat" | "check";
 interface Run {
   readonly purpose: Purpose;
   readonly round: number;
+  /** The command, as text. */
+  readonly line: string;
   /** `null`: it still runs. */
   readonly endedMs: number | null;
   /** Why it failed, or the run before it if it still runs; `null`: it did not. */
@@ -67,8 +69,10 @@ export class AddressCommands {
     for (const address of this.#runs.keys())
       if (!wanted.some(({ ip }) => bareIp(ip) === address)) this.#runs.delete(address);
     for (const { ip, move, mode, round } of wanted) {
-      const purpose = this.#due(this.#runs.get(bareIp(ip)), mode !== "watch", round);
-      if (move !== null && purpose !== null) void this.#run(bareIp(ip), move, { purpose, round });
+      const [last, line] = [this.#runs.get(bareIp(ip)), String(move)];
+      const isNew = last !== undefined && last.endedMs !== null && last.line !== line;
+      const purpose = isNew && mode === "watch" ? "try" : this.#due(last, mode !== "watch", round);
+      if (move !== null && purpose !== null) void this.#run(bareIp(ip), move, { purpose, round, line });
     }
   }
 
@@ -91,7 +95,11 @@ export class AddressCommands {
     return agoMs >= (last.purpose === "repeat" ? FIRST_CHECK_MS : CHECKED_MS) ? "check" : null;
   }
 
-  async #run(address: string, [program, ...args]: CommandLine, run: Pick<Run, "purpose" | "round">): Promise<void> {
+  async #run(
+    address: string,
+    [program, ...args]: CommandLine,
+    run: Pick<Run, "purpose" | "round" | "line">,
+  ): Promise<void> {
     const { self, clock, env, file, onAnswer } = this.#options;
     // A command that has failed counts as failing until it succeeds. Otherwise each new attempt would look like a repair.
     const before = this.#runs.get(address)?.failure ?? null;

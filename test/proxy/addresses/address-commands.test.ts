@@ -109,3 +109,10 @@ it("a command that has failed does not seem repaired while it runs again", async
   expect(commands.states().get(IP)).toBe(failed);
   await until(() => ended === 2);
 });
+
+it("the address commands of a proxy try a changed command at once", async () => {
+  await says("watch", "free");
+  commands.tell([{ ip: `${IP}/32`, on: null, move: ["./mvoe.sh"], mode: "watch", round: 0, machine: null }]);
+  await until(() => ended === 2);
+  expect(commands.states().get(IP)).toMatch(/^failed:/);
+});
