@@ -12,7 +12,7 @@ import type { AddressKeeper, Service } from "./addresses/address-keeper.ts";
 import { isReady, serviceOf } from "./addresses/service-of.ts";
 import type { CertificateKeeper } from "./certificates/certificate-keeper.ts";
 import { openAddresses, openCertificates } from "./open-keepers.ts";
-import { requireGuard } from "./admin/admin.ts";
+import { requireGuard } from "../shared/live-config/start-obstacles.ts";
 import { awaitsDecisions, newProxyState, stepProxy, type ProxyState, type Rules } from "./core/step.ts";
 import type { ProxyEffect, ProxyEvent } from "./core/proxy-event.ts";
 import { otherProxies, type PeerProxy } from "./core/failover/peer-opinions.ts";
@@ -51,7 +51,7 @@ import { ErrorThrottle } from "../shared/runtime/error-throttle.ts";
 /** @throws {HotspareError} HS_PORT_TAKEN, HS_CONFIG_INVALID, HS_USAGE (the configuration has no such proxy). */
 export async function startProxy(options: ProxyOptions): Promise<RunningProxy> {
   const own = ownEntry(options.config, options.id);
-  requireGuard(options.config, own.admin);
+  requireGuard(options.config, own);
   return new ProxyNode(options).start(own);
 }
 

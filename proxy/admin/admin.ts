@@ -4,9 +4,7 @@
  * names are accepted in `Host`. Other machines need TLS and a token.
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import type { Config } from "../../shared/config/settings/config.ts";
-import { isLoopback, formatAddress, type Address } from "../../shared/net/address.ts";
-import { HotspareError } from "../../shared/errors.ts";
+import { isLoopback, type Address } from "../../shared/net/address.ts";
 import type { Sockets } from "../../shared/net/sockets.ts";
 import {
   closeNodeServer,
@@ -195,16 +193,4 @@ function isNear({ socket: { remoteAddress = "", localAddress = "" } }: IncomingM
 function isOwnName({ headers: { host = "" }, socket }: IncomingMessage): boolean {
   const name = host.replace(/:\d*$/, "").replace(/^\[|\]$/g, "");
   return isLoopback(name) || name === (socket.localAddress ?? "").replace(/^::ffff:/, "");
-}
-
-/** @throws {HotspareError} HS_CONFIG_INVALID if other machines could reach the admin listener without TLS or a token. */
-export function requireGuard(config: Config, admin: Address): void {
-  if (isLoopback(admin.host) || (config.tls.admin !== null && config.operators.length > 0)) return;
-  throw new HotspareError("HS_CONFIG_INVALID", {
-    file: config.file,
-    line: 0,
-    key: "proxies[].admin",
-    found: formatAddress(admin),
-    accepted: "a loopback address; with tls.admin and operators also another one",
-  });
 }

@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import type { CommandEntry } from "../../deploy/cli/terminal/command.ts";
 import { COMMANDS } from "../../deploy/cli/command-table.ts";
 import { HotspareError } from "../../shared/errors.ts";
-import { EXAMPLE, temporaryFolder } from "../shared/config/example-config.ts";
+import { EXAMPLE, OPEN_SPACES, temporaryFolder } from "../shared/config/example-config.ts";
 import { hotspare } from "./console.ts";
 
 const folder = temporaryFolder();
@@ -175,6 +175,22 @@ describe("config", () => {
     expect(JSON.parse((await hotspare(["config", "check", "--config", good, "--json"])).out)).toMatchObject({
       ok: true,
       hosts: 2,
+    });
+  });
+
+  const OPEN = `${EXAMPLE.replace('listen: "127.0.0.1:8080"', 'listen: "0.0.0.0:8080", advertise: "127.0.0.1:8080"')}${OPEN_SPACES}`;
+  it.each([
+    ["with tls.admin and operators", 78, EXAMPLE.replace("127.0.0.1:8090", "192.0.2.1:8090")],
+    ["another port than that of listen", 78, OPEN.replace(":8090", ":8080")],
+    ["no interface eht0", 0, `${OPEN}addresses: [{ ip: 192.0.2.100/24, on: eht0 }]`],
+    ["no file ./mvoe.sh", 0, `${OPEN}addresses: [{ ip: 192.0.2.100/32, move: [./mvoe.sh] }]`],
+    ["typo.crt", 0, `${EXAMPLE}tls: { public: { cert: typo.crt, key: typo.crt } }`],
+  ])("check names what a node would fail with: %s", async (text, code, content) => {
+    const file = join(folder, "risky.yaml");
+    writeFileSync(file, content);
+    expect(await hotspare(["config", "check", "--config", file])).toMatchObject({
+      code,
+      err: expect.stringContaining(text),
     });
   });
 

@@ -5,6 +5,7 @@ import { stringify } from "yaml";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { ShownSetting } from "../../../shared/config/config-values.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
+import { startObstacles } from "../../../shared/live-config/start-obstacles.ts";
 import { loadConfig, loadValues } from "../../../shared/config/load-config.ts";
 import { readSecret } from "../../../shared/config/read-secret.ts";
 import { isHotspareError, reasonOf } from "../../../shared/errors.ts";
@@ -22,6 +23,7 @@ import { patternRoutes } from "../pool/new-pool.ts";
 import { missingModules } from "../init/chosen-app.ts";
 import { registerConfigDiff } from "./config-diff.ts";
 import { registerConfigSet } from "./config-set.ts";
+import { missingHere } from "./missing-here.ts";
 import { replacedPools } from "./replaced-pools.ts";
 import { withClient } from "../cluster/with-client.ts";
 
@@ -46,9 +48,12 @@ function registerCheck(group: Command, context: CommandContext): void {
 }
 
 async function check(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
+  const [obstacle] = startObstacles(config);
+  if (obstacle !== undefined) throw obstacle;
   context.print(json ? JSON.stringify({ ok: true, ...summary(config) }) : describe(config));
   if (config.vault.id !== null) warnOfSecret(config, context);
   for (const doubt of [...missingModules(config), ...patternRoutes(config.pools)]) context.warn(doubt);
+  for (const missing of await missingHere(config, context.clock)) context.warn(missing);
   const replaced = await replacedPools(config, context);
   if (replaced !== null) context.warn(replaced);
 }

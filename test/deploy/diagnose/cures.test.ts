@@ -93,6 +93,9 @@ const namePool = (
 const unconfigured = async (): Promise<Found | undefined> =>
   (await findingsAt("host-a")).find(({ text }) => text.startsWith("the vault has pool"));
 
+const edit = (machine: string, from: string | RegExp, to: string): void =>
+  writeFileSync(nodes.configOf(machine), readFileSync(nodes.configOf(machine), "utf8").replace(from, to));
+
 async function restart(id: string): Promise<void> {
   await nodes.signal(id, "SIGKILL");
   nodes.start(id);
@@ -130,6 +133,11 @@ const CURES: readonly (readonly [words: RegExp, follow: (words: readonly string[
       writeFileSync(file, readFileSync(file, "utf8").replace(`id: ${wrong} `, `id: ${right} `)),
   ],
   [/^copy (\S+) to the machines of (\S+)$/, ([, file = "", there = ""]) => copyFileSync(file, nodes.configOf(there))],
+  [
+    /^if you have changed `cluster` in the file, write the old name again, and restart nothing/,
+    (_, here) => edit(here, "cluster: new-", "cluster: "),
+  ],
+  [/^correct the file on each machine, before any restart$/, (_, here) => edit(here, "0.0.0.0", "127.0.0.1")],
   [/^start (\S+) and check its log, or /, ([, id = ""]) => nodes.start(id)],
   [/^set the clock of the machine of (\S+) and enable NTP there: /, ([, there = ""]) => clocks?.move(there, 0)],
   [/^set the clock of this machine and enable NTP there: /, (_, here) => clocks?.move(here, 0)],
@@ -163,6 +171,18 @@ describe("the doctor's first advice helps when", () => {
     writeFileSync(fileOf("host-b", "cluster.key"), randomBytes(32).toString("hex"));
     await restart("host-b");
     await follow(here, /another.* (?:secret|one) than/);
+  });
+
+  test("the name of the cluster was changed", async () => {
+    edit("host-b", "cluster: ", "cluster: new-");
+    await follow("host-b", /another name of the cluster/);
+  });
+
+  test("a proxy could not start again with its admin address", async () => {
+    edit("host-b", /admin: "127.0.0.1/, 'admin: "0.0.0.0');
+    const mends = (await findingsAt("host-b")).map(({ mend }) => mend);
+    expect(mends.filter((mend) => /^restart /.test(mend))).toEqual([]);
+    await follow("host-b", /could not start: .*proxies\[\]\.admin/);
   });
 
   test("the id of a pool was changed, so that it is empty", async () => {

@@ -1,6 +1,7 @@
 /** Checks whether all nodes have the same configuration, and finds settings that are valid but risky. Pure. */
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
+import { startObstacles } from "../../../../shared/live-config/start-obstacles.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import { vaultWaitOf } from "../../../../shared/wire/eligibility.ts";
 import { hasOtherPools } from "../../cluster/cluster-status.ts";
@@ -17,18 +18,32 @@ import { doctorView, viewLines } from "./view-lines.ts";
 import type { JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 
 const SUBJECT = "configuration";
+const NOT_YET = "first repair what hotspare config check names, or the node may not start again. Only then: ";
+const AT_ONCE = "if tls.data was turned on or off, restart all hosts and proxies at once; see docs/tls.md. Otherwise ";
 
 export function configurationFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { config } = facts;
   const view = doctorView(facts);
   // Such nodes cannot be asked for their configuration, so that no copy can be called the odd one.
   const switching = switchOfTls(facts, view);
+  const obstacles = startObstacles(config).map(({ message }) =>
+    lastingError(SUBJECT, `a node could not start: ${message}`, "correct the file on each machine, before any restart"),
+  );
+  const mayStart = obstacles.length === 0 && facts.tls.every((one) => one.trouble === null) && apps(facts).length === 0;
+  const isOfData = [...view.hosts, ...view.proxies].some(({ pendingRestart = [] }) =>
+    pendingRestart.some((key) => key.startsWith("tls.data")),
+  );
+  const careful = (line: FindingLine): FindingLine =>
+    line.mend?.startsWith("restart ")
+      ? { ...line, mend: `${mayStart ? "" : NOT_YET}${isOfData ? AT_ONCE : ""}${line.mend}` }
+      : line;
   return [
-    ...(switching === null ? copies(facts) : [switching]),
+    ...obstacles,
+    ...(switching === null ? copies(facts).map(careful) : [switching]),
     ...unwrittenLists(facts),
     ...undeletedNodes(facts),
     ...viewLines(facts, SUBJECT),
-    ...(switching === null ? restarts(view) : []),
+    ...(switching === null ? restarts(view).map(careful) : []),
     ...machines(config),
     ...candidates(config),
     ...proxies(config),

@@ -154,6 +154,13 @@ function refusalFinding(
       );
     case "version":
       return passingError(SUBJECT, `${id}: ${reason}`, "upgrade the older one; see docs/upgrade.md", links);
+    case "name":
+      return lastingError(
+        SUBJECT,
+        `${id}: the node at ${at} has another name of the cluster: ${reason}`,
+        RENAMED,
+        links,
+      );
     case "stranger": {
       const mend = `stop the process that listens at ${at}, and start ${id}; or give ${id} another ${key} address`;
       return lastingError(SUBJECT, `${id}: at its ${key} address ${at} ${reason}`, mend, links);
@@ -162,6 +169,9 @@ function refusalFinding(
       return passingError(SUBJECT, `${id} answers with an error: ${reason}`, `look at the log of ${id}`, links);
   }
 }
+
+const RENAMED =
+  "if you have changed `cluster` in the file, write the old name again, and restart nothing: nodes with different names reject one another. Otherwise another cluster uses this address";
 
 const LATE = /^no complete response within /;
 
@@ -264,4 +274,4 @@ const strangerAt = (id: string, advertise: Address): FindingLine =>
   );
 
 const STRANGER =
-  "if `admin` or tls.admin was changed in the file, restart the proxy. Otherwise check which process listens there, and the certificate of tls.admin";
+  "if `admin` or tls.admin was changed in the file, restart the proxy once hotspare config check finds nothing. Otherwise check which process listens there, and the certificate of tls.admin";

@@ -14,6 +14,8 @@ export type RefusalCause =
   | "version"
   /** It is the right node, and answers with an error of its own. */
   | "failing"
+  /** It has this secret, but another name of the cluster. */
+  | "name"
   /** Another program or another node has the address. */
   | "stranger";
 
@@ -29,7 +31,7 @@ export function refusalCause(failure: SendFailure): RefusalCause {
     case "HS_MESSAGE_VERSION":
       return "version";
     case "HS_MESSAGE_INVALID":
-      return "stranger";
+      return failure.reason.includes("/cluster") ? "name" : "stranger";
     default:
       return "failing";
   }

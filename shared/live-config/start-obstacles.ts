@@ -1,0 +1,40 @@
+/**
+ * Finds settings with which a node goes on running, but could not start again. They are no rules of the file: other nodes must
+ * start with it, and a proxy must apply that its last operator was removed. Pure.
+ */
+import type { Config, ProxyConfig } from "../config/settings/config.ts";
+import { HotspareError } from "../errors.ts";
+import { formatAddress, isLoopback, isWildcard, type Address } from "../net/address.ts";
+
+export const startObstacles = (config: Config): readonly HotspareError[] =>
+  [
+    ...config.proxies.map((proxy) => unguardedAdmin(config, proxy)),
+    ...config.proxies.flatMap(({ listen, admin, gossip }) => [
+      sharedPort(config, "proxies[].admin", admin, listen),
+      sharedPort(config, "proxies[].gossip", gossip, listen),
+    ]),
+    ...config.hosts.map(({ listen, control }) => sharedPort(config, "hosts[].control", control, listen)),
+  ].filter((obstacle) => obstacle !== null);
+
+/** @throws {HotspareError} HS_CONFIG_INVALID if other machines could reach the admin listener without TLS or a token. */
+export function requireGuard(config: Config, proxy: ProxyConfig): void {
+  const error = unguardedAdmin(config, proxy);
+  if (error !== null) throw error;
+}
+
+const unguardedAdmin = (config: Config, { admin }: ProxyConfig): HotspareError | null =>
+  isLoopback(admin.host) || (config.tls.admin !== null && config.operators.length > 0)
+    ? null
+    : invalid(config, "proxies[].admin", admin, "a loopback address; with tls.admin and operators also another one");
+
+const sharedPort = (config: Config, key: string, address: Address, listen: Address): HotspareError | null =>
+  address.port === listen.port && (covers(listen, address) || covers(address, listen))
+    ? invalid(config, key, address, `another port than that of listen, ${formatAddress(listen)}`)
+    : null;
+
+/** `::` takes the port for both versions of IP. */
+const covers = (one: Address, other: Address): boolean =>
+  isWildcard(one) && (one.host === "::" || !other.host.includes(":"));
+
+const invalid = ({ file }: Config, key: string, found: Address, accepted: string): HotspareError =>
+  new HotspareError("HS_CONFIG_INVALID", { file, line: 0, key, found: formatAddress(found), accepted });
