@@ -981,3 +981,8 @@ test("the doctor does not blame the disk of a host whose main thread stands stil
   expect(found(hung).map(({ text }) => text)).not.toContainEqual(expect.stringContaining("no write has appeared"));
   expect(found(hung).map(({ text }) => text)).toContainEqual(expect.stringContaining("has not ticked"));
 });
+
+test("the doctor does not let nodes turn tls.data on one after the other", () => {
+  const mends = diagnose(proxyIs({ pendingRestart: ["tls.data.cert"] })).map(({ mend }) => mend);
+  expect(mends).toContainEqual(expect.stringContaining("restart all hosts and proxies at once"));
+});
