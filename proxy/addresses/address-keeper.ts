@@ -57,7 +57,7 @@ export interface Service {
   readonly offline: boolean;
   readonly someRouted: boolean;
   readonly allRouted: boolean;
-  /** The same without pools that have just been added. */
+  /** The same without pools that have just been added, or that no proxy can serve. */
   readonly usedRouted: boolean;
   /** A host to which it sends requests answers late. */
   readonly doubts: boolean;

@@ -2,6 +2,9 @@
 import type { Config } from "../../shared/config/settings/config.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { exclusionReason } from "../../shared/formats/revisions/decisions.ts";
+import { hasExpired } from "../../shared/wire/eligibility.ts";
+import { entryOf } from "../../shared/wire/pool-entry.ts";
+import type { ObservationContent } from "../core/gossip/observation.ts";
 import { READY_MS, type Prospect, type Writer } from "../core/addresses/holder-state.ts";
 import type { HostHealth } from "../core/health/host-health.ts";
 import { isTakingOver } from "../core/failover/decide-takeover.ts";
@@ -29,13 +32,20 @@ export function serviceOf(
     showsExpired(state.own) &&
     peers.some(({ isSilent, content }) => !isSilent && content !== null && !showsExpired(content));
   const trusted = [...routed].filter((host) => (state.hosts.get(host)?.rejectedMs ?? null) === null).length;
-  const isFit = !isStranded && !isRefused && !isWorse && trusted === routed.size;
+  const isFit = !isStranded && !isRefused && !isWorse;
+  // A pool that no proxy can serve must not hide which of them serve the others.
+  const trustsAll = [...routed].every((host) => {
+    const { rejectedMs = null, expiredMs = null } = state.hosts.get(host) ?? {};
+    return rejectedMs === null || (trusted > 0 && expiredMs !== null);
+  });
+  const isExcused = (view: PoolView): boolean =>
+    routed.size > 0 && (isNew(view, state) || isLostToAll(view, peers, state.seenMs));
   return {
     accepts: serving > 0,
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: trusted > 0 && !isRefused,
-    allRouted: allPoolsRouted(state) && isFit,
-    usedRouted: isFit && waitingPools(state).every((view) => routed.size > 0 && isNew(view, state)),
+    allRouted: allPoolsRouted(state) && isFit && trusted === routed.size,
+    usedRouted: isFit && trustsAll && waitingPools(state).every(isExcused),
     doubts: [...routed].some((host) => state.hosts.get(host)?.verdict.type === "suspect"),
     writer,
     prospect: isRefused ? "none" : prospectOf(state),
@@ -82,6 +92,19 @@ const isNew = ({ epoch, fence, fenceSinceMs }: PoolView, { hosts, seenMs }: Prox
     fence.epoch === 1 &&
     seenMs - fenceSinceMs < NEWS_MS &&
     Boolean(hosts.get(fence.owner as NodeId)?.report));
+
+/** Longer than `READY_MS`, so that a holder which notices it last has some seconds for that. */
+const LOST_MS = 15_000;
+
+/** Returns whether the pool has long had no primary, also for the other proxies. One that hears none cannot know. */
+function isLostToAll(view: PoolView, peers: readonly PeerProxy[], nowMs: number): boolean {
+  const { pool, fenceSinceMs, idleSinceMs, incident } = view;
+  if (nowMs - (incident?.troubleMs ?? idleSinceMs ?? fenceSinceMs) < LOST_MS) return false;
+  const heard = peers.flatMap(({ isSilent, content }) => (isSilent ? [] : (content ?? [])));
+  const serves = (content: ObservationContent): boolean =>
+    !hasExpired(content) && entryOf(content.pools, pool)?.opinion === "well";
+  return heard.length > 0 && !heard.some(serves);
+}
 
 const worksElsewhere = ({ incident, standbyVotes }: PoolView): boolean =>
   incident !== null &&

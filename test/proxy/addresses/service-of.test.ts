@@ -107,3 +107,40 @@ it.each([
   world.after(1).heard(B, report(B, { pool, role: "taking-over", takingOver: true, fence: fence(B, epoch) }));
   expect(serviceOf(world.state, SELF, SERVING, { data: null }, [])).toMatchObject({ usedRouted });
 });
+
+/** Host B serves a second pool. */
+function withOtherPool(): World {
+  const pool = parsePoolId("other");
+  const world = new World().atWork().configure({ pools: [...RULES.pools, { ...RULES.pools[0]!, pool }] });
+  return world.after(1).heard(B, report(B, { pool, role: "primary", serving: true, fence: fence(B, 2) }));
+}
+
+it.each([
+  [20_000, "lost", false, true],
+  [3000, "lost", false, false],
+  [20_000, "well", false, false],
+  [20_000, "lost", true, false],
+])(
+  "a proxy that has lacked one of two pools for %i ms, beside one that finds it %s (silent: %s), is fit for addresses: %s",
+  (ms, opinion, isSilent, usedRouted) => {
+    const { state } = withOtherPool().dead(C).dead(A);
+    const peers = [{ proxy: SELF, isSilent, content: { pools: [{ pool: RULES.pools[0]?.pool, opinion }] } as never }];
+    const service = serviceOf({ ...state, seenMs: state.seenMs + ms }, SELF, SERVING, { data: null }, peers);
+    expect(service).toMatchObject({ allRouted: false, usedRouted });
+  },
+);
+
+it.each([
+  [1, true],
+  [null, false],
+])(
+  "a proxy that rejects one of two primaries, which has expired at %s, is fit for addresses: %s",
+  (expiredMs, usedRouted) => {
+    const { state } = withOtherPool();
+    const hosts = new Map(state.hosts).set(A, { ...state.hosts.get(A)!, rejectedMs: 1, expiredMs });
+    expect(serviceOf({ ...state, hosts }, SELF, SERVING, { data: null }, [])).toMatchObject({
+      allRouted: false,
+      usedRouted,
+    });
+  },
+);
