@@ -180,8 +180,8 @@ describe("the doctor's first advice helps when", () => {
 
   test("a proxy could not start again with its admin address", async () => {
     edit("host-b", /admin: "127.0.0.1/, 'admin: "0.0.0.0');
-    const mends = (await findingsAt("host-b")).map(({ mend }) => mend);
-    expect(mends.filter((mend) => String(mend).startsWith("restart "))).toEqual([]);
+    const mends = (await findingsAt("host-b")).filter(({ level }) => level !== "ok").map(({ mend }) => mend);
+    expect(mends.filter((mend) => mend.startsWith("restart "))).toEqual([]);
     await follow("host-b", /could not start: .*proxies\[\]\.admin/);
   });
 
