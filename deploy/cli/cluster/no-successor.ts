@@ -25,7 +25,10 @@ export function noSuccessorText(
   const why = (host: HostStatus): string => {
     const blind = proxies.filter(({ certificates = [] }) => isDataRejected(certificates, host.id));
     if (blind.length === 0) return whyUnable(host, id);
-    return `a certificate is rejected between it and ${blind.map((proxy) => proxy.id).join(" and ")}`;
+    const rejected = `a certificate is rejected between it and ${blind.map((proxy) => proxy.id).join(" and ")}`;
+    // A new certificate would not end a problem of the pool.
+    const alarm = host.alarms.find((text) => text.startsWith(`${id}: `));
+    return alarm === undefined ? rejected : `${alarm.slice(id.length + 2)}; ${rejected}`;
   };
   return `${what} (${others.map((host) => `${host.id}: ${why(host)}`).join(", ")})`;
 }
