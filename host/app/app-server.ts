@@ -29,7 +29,7 @@ import type { Files } from "./files.ts";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
-import type { App, LoadedApp } from "./app.ts";
+import type { LoadedApp } from "./app.ts";
 import {
   explainMissingTable,
   logHandledError,
@@ -98,17 +98,25 @@ export class AppServer {
     const server = new AppServer(options);
     const slips = new SlipLog(options.log);
     const background = new PoolCalls({ tell: (slip) => slips.failed(slip, null), isOver: () => true });
+    const isOfUser = !OWN_APPS.has(options.app.name);
+    background.forgives = isOfUser;
     const { clock, settings = standardAppSettings } = options;
     const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips), slips, clock };
     const pool = new AppPool(options.access, options.log, options.files ?? null, watch);
-    installScopes(server.fastify, { pool, access: options.access, unrepeatable: server.unrepeatable, slips, clock });
+    installScopes(server.fastify, {
+      pool,
+      access: options.access,
+      unrepeatable: server.unrepeatable,
+      slips,
+      clock,
+      isOfUser,
+    });
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
-    if (!OWN_APPS.has(options.app.name)) blameApplication(() => PoolCalls.present?.request ?? null);
+    if (isOfUser) blameApplication(() => PoolCalls.present?.request ?? null);
     const writerOf = (request: FastifyRequest): RequestScope | null =>
       SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
-    if (!OWN_APPS.has(options.app.name))
-      watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
+    if (isOfUser) watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
     let isLoading = true;
@@ -117,9 +125,8 @@ export class AppServer {
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
     try {
       await server.fastify.register(async (app) => {
-        const register = (): ReturnType<App> => options.app.register(app, { pool, settings, clock });
         // Each host would end with the same failure of a timer.
-        await (OWN_APPS.has(options.app.name) ? register() : background.enter(register));
+        await background.enter(() => options.app.register(app, { pool, settings, clock }));
       });
       for (const context of contexts) replaceDefaultParsers(context);
       answerUnknownRoutes(server.fastify);
@@ -201,10 +208,12 @@ interface ScopeParts {
   readonly unrepeatable: UnrepeatableRequests;
   readonly slips: SlipLog;
   readonly clock: Clock;
+  readonly isOfUser: boolean;
 }
 
 /** Adds the scopes before the application's own hooks, so that a scope sees the first byte of the body. */
-function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, slips, clock }: ScopeParts): void {
+function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
+  const { pool, access, unrepeatable, slips, clock, isOfUser } = parts;
   fastify.addHook("onRequest", (request, reply, done) => {
     endRefusedUpgrade(reply.raw);
     if (request.socket.remoteAddress === undefined) leaveOutUnknown(request);
@@ -212,6 +221,7 @@ function installScopes(fastify: FastifyInstance, { pool, access, unrepeatable, s
       const force = (answer: FastifyReply, failure: HotspareError): void => forceFields(answer, failure, access);
       const scope = new RequestScope(request, reply, force, (slip) => slips.failed(slip, request));
       scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
+      scope.calls.forgives = isOfUser;
       pool.enter(request, scope);
       const begin = (): void => {
         const late = staleHostError(request, access);

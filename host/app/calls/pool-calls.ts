@@ -55,6 +55,8 @@ const storage = new AsyncLocalStorage<PoolCalls>();
 export class PoolCalls {
   /** Called when a call has failed, nobody handles that at present, and somebody still waits for the calls. */
   onUnhandled: () => void = () => undefined;
+  /** Whether the code is that of a user. A failure that Hotspare's own code does not handle must end the process. */
+  forgives = true;
   /** Whether a write has succeeded. */
   hasWritten = false;
   /** Why the last call has failed, also if the application has caught that; `null`: none has. */
@@ -82,7 +84,7 @@ export class PoolCalls {
   /** A helper without `await` may throw an error of its own, before or after its write. */
   static readonly #presentOwner = (): FailureOwner | undefined => {
     const calls = storage.getStore();
-    if (calls === undefined) return undefined;
+    if (calls?.forgives !== true) return undefined;
     return calls.#ownerOf({ call: OWN_CODE, trace: null, isOwn: false }, null);
   };
 
