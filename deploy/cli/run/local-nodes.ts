@@ -79,7 +79,8 @@ export class LocalNodes {
         return this.#hosts.filter(({ id }) => ids.includes(id));
       },
       successors: options.successors,
-      note: options.note,
+      // Standbys that end because all stop say nothing about the new code.
+      note: (text) => void (this.#stopped === null && options.note(text)),
     });
   }
 
