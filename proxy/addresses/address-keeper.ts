@@ -27,6 +27,7 @@ import {
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
+import { nameSuccessors } from "../core/addresses/name-successors.ts";
 import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
 import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
@@ -223,7 +224,7 @@ export class AddressKeeper {
     const shared = (): readonly SharedAddress[] => sharedIn(this.#movers?.states(), claimed());
     await this.#until(() => shared().length === claimed().length, PREPARE_MS);
     if (this.#departure !== "prepared") return;
-    this.#shares = shared();
+    this.#shares = nameSuccessors(shared(), this.#state, this.#rules);
     this.#departure = "leaving";
     this.#tellOwn();
     this.#send();

@@ -19,7 +19,7 @@ const Beat = Type.Object({
   ready: Type.Boolean(),
   routed: Type.Boolean(),
   leaving: Type.Boolean(),
-  shares: Type.Array(Type.Object({ address: Type.String(), machine: Type.String() })),
+  shares: Type.Array(Type.Object({ address: Type.String(), machine: Type.String(), to: Type.Optional(Type.String()) })),
   able: Type.Array(Type.String()),
   claims: Type.Array(Type.Object({ address: Type.String(), term: Type.Number() })),
   /** Absent from earlier versions. */

@@ -135,9 +135,11 @@ export function yieldsUnheard(holder: Member, wanted: Member | undefined, hasRiv
   return hasRival || Math.min(holder.routedForMs, wanted.routedForMs) >= READY_MS;
 }
 
-/** Prefers proxies with a host for every pool. */
+/** Prefers the proxy that the holder has named, then those with a host for every pool. */
 function successors(members: readonly Member[], address: string, holder: Member | undefined): readonly Member[] {
   const able = members.filter((member) => member !== holder && mayTake(member, address));
+  const named = able.find(({ id }) => holder?.fitness.shares.some((one) => one.address === address && one.to === id));
+  if (named !== undefined && holder?.fitness.leaving === true) return [named];
   const routed = able.filter(({ fitness }) => fitness.routed);
   if (able.length > 0) return routed.length > 0 ? routed : able;
   // Nobody has a host. A proxy that lets requests wait is better than one that closes its port.

@@ -36,6 +36,8 @@ export interface SharedAddress {
   readonly address: string;
   /** The machine's own address, for packets from the next holder. */
   readonly machine: string;
+  /** The proxy that should take it over. Absent: the holder knows none, or is older. */
+  readonly to?: string;
 }
 
 /** Fitness of a proxy to hold addresses. */
