@@ -986,3 +986,12 @@ test("the doctor does not let nodes turn tls.data on one after the other", () =>
   const mends = diagnose(proxyIs({ pendingRestart: ["tls.data.cert"] })).map(({ mend }) => mend);
   expect(mends).toContainEqual(expect.stringContaining("restart all hosts and proxies at once"));
 });
+
+test.each(["tls.control.cert", "listen"])(
+  "the doctor advises no restart for %s while a node could not start",
+  (key) => {
+    const lines = diagnose({ ...proxyIs({ pendingRestart: [key] }), missingApps: ["app.ts is missing"] });
+    const restarts = lines.flatMap(({ mend }) => (mend?.includes("restart ") ? [mend] : []));
+    expect(restarts).toEqual([expect.stringMatching(/^first repair what hotspare config check names/)]);
+  },
+);

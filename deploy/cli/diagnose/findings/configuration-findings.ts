@@ -30,16 +30,15 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     lastingError(SUBJECT, `a node could not start: ${message}`, "correct the file on each machine, before any restart"),
   );
   const mayStart = obstacles.length === 0 && facts.tls.every((one) => one.trouble === null) && apps(facts).length === 0;
+  const caution = mayStart ? "" : NOT_YET;
   const isOfData = [...view.hosts, ...view.proxies].some(({ pendingRestart = [] }) =>
     pendingRestart.some((key) => key.startsWith("tls.data")),
   );
   const careful = (line: FindingLine): FindingLine =>
-    line.mend?.startsWith("restart ")
-      ? { ...line, mend: `${mayStart ? "" : NOT_YET}${isOfData ? AT_ONCE : ""}${line.mend}` }
-      : line;
+    line.mend?.startsWith("restart ") ? { ...line, mend: `${caution}${isOfData ? AT_ONCE : ""}${line.mend}` } : line;
   return [
     ...obstacles,
-    ...(switching === null ? copies(facts).map(careful) : [switching]),
+    ...(switching === null ? copies(facts).map(careful) : [{ ...switching, mend: `${caution}${switching.mend}` }]),
     ...unwrittenLists(facts),
     ...undeletedNodes(facts),
     ...viewLines(facts, SUBJECT),
