@@ -273,6 +273,8 @@ export class PoolGate {
     return this.#turn(MAX_TURN_MS, (how) => {
       this.#released -= 1;
       if (how === "settled") this.#sliceUsed -= 1;
+      // The primary has not refused this one. Long polls at the head of the queue must not hold up all others.
+      else this.#backoffMs = MIN_BACKOFF_MS;
     });
   }
 

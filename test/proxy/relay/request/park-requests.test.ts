@@ -130,19 +130,23 @@ describe("a waiting request whose time ends while the proxy does not run", () =>
   });
 });
 
-it("a primary that refuses again and again is tried by two requests, and by the others when it answers", async () => {
-  const [clock, route] = [new HandClock(), at(A, 1)];
-  const gate = new PoolGate(BOUNDS, clock, 128);
-  gate.setRoute(route);
-  for (let refusals = 0; refusals < 5; refusals += 1) {
+it.each(["answers", "holds them"])(
+  "a primary that refuses again and again is tried by two requests, and by the others when it %s",
+  async (how) => {
+    const [clock, route] = [new HandClock(), at(A, 1)];
+    const gate = new PoolGate(BOUNDS, clock, 128);
+    gate.setRoute(route);
+    for (let refusals = 0; refusals < 5; refusals += 1) {
+      gate.backOff(route);
+      await clock.pass(250);
+    }
     gate.backOff(route);
+    const askers = Array.from({ length: 8 }, () => new Asker(null));
+    for (const asker of askers) gate.enter(asker, 1, 30_000);
     await clock.pass(250);
-  }
-  gate.backOff(route);
-  const askers = Array.from({ length: 8 }, () => new Asker(null));
-  for (const asker of askers) gate.enter(asker, 1, 30_000);
-  await clock.pass(250);
-  expect(gone(askers)).toBe(2);
-  gate.resetBackoff();
-  await until(() => gone(askers) === 8);
-});
+    expect(gone(askers)).toBe(2);
+    if (how === "answers") gate.resetBackoff();
+    else await clock.pass(1000);
+    await until(() => gone(askers) === 8);
+  },
+);
