@@ -7,7 +7,7 @@ import { RECORD_FORMATS } from "../../../shared/formats/journal/record-versions.
 import { maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { PROTOCOL } from "../../../shared/wire/transport/protocol-range.ts";
-import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
+import { INSTALLED, configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { withClient } from "../cluster/with-client.ts";
@@ -54,7 +54,7 @@ async function run(file: Config, { json }: CheckOptions, context: CommandContext
   context.print(
     json
       ? JSON.stringify({ own, formats: FORMATS, nodes, members, ...plan })
-      : upgradeText({ own, nodes, members, plan, inMaintenance }, context),
+      : upgradeText({ own, nodes, members, plan, inMaintenance, hasUnits: config.file === INSTALLED }, context),
   );
   if (plan.inTheWay.length > 0) throw new HotspareError("HS_UPGRADE_WAITS", { reason: plan.inTheWay.join("; ") });
 }

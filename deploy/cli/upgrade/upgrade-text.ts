@@ -14,6 +14,8 @@ export interface UpgradeShown {
   readonly members: readonly MemberState[];
   readonly plan: UpgradePlan;
   readonly inMaintenance?: boolean;
+  /** Units run the nodes. Started by hand as root, one would leave folders that its unit cannot use. */
+  readonly hasUnits?: boolean;
 }
 
 export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours: boolean }): string {
@@ -103,20 +105,23 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
 /** A host loads the files of its threads only when it needs them. */
 const SHARED_FILES = "stop a host before you replace its files, also if you replace them for a proxy";
 
-function stepText(step: UpgradeStep, { nodes, inMaintenance = false }: UpgradeShown): string {
+function stepText(step: UpgradeStep, { nodes, inMaintenance = false, hasUnits = false }: UpgradeShown): string {
+  const command = (verb: string, kind: string, id: string): string =>
+    hasUnits ? `systemctl ${verb} hotspare-${kind}@${id}` : `hotspare ${kind} --id ${id}`;
   switch (step.type) {
     case "update": {
       // Version 0.1.0 cannot hand its clients to a new process.
       if (step.kind === "proxy" && nodes.some(({ id, program }) => id === step.node && program !== "0.1.0"))
         return `${step.node}: replace its program, then run systemctl reload hotspare-proxy@${step.node}, or send it SIGUSR2. In a container, restart it`;
-      const start = `then start the new program: hotspare ${step.kind} --id ${step.node}`;
+      const start = `then start the new program: ${command("start", step.kind, step.node)}`;
+      const stop = hasUnits ? command("stop", step.kind, step.node) : "SIGTERM";
       if (inMaintenance && step.serves.length > 0)
-        return `${step.node}: during the maintenance it hands nothing over as it stops, so first run hotspare switchover --pool for ${step.serves.join(", ")}. Stop it with SIGTERM, ${start}`;
+        return `${step.node}: during the maintenance it hands nothing over as it stops, so first run hotspare switchover --pool for ${step.serves.join(", ")}. Stop it with ${stop}, ${start}`;
       const handsOver = step.serves.length === 0 ? "" : ` (hands over ${step.serves.join(", ")} as it stops)`;
-      return `${step.node}: stop it with SIGTERM${handsOver}, ${start}`;
+      return `${step.node}: stop it with ${stop}${handsOver}, ${start}`;
     }
     case "member":
-      return `${step.node}: restart its member of the vault with the new program: hotspare member --id ${step.node}`;
+      return `${step.node}: restart its member of the vault with the new program: ${command("restart", "member", step.node)}`;
     case "helper":
       return `${step.node}: restart the address helper on its machine: systemctl restart hotspare-addresses@${step.node}`;
     case "finish":

@@ -263,3 +263,11 @@ test("the step for a primary during a maintenance begins with a switchover", () 
   );
   expect(text).toMatch(/host-a: during the maintenance .* first run hotspare switchover/);
 });
+
+test("the step for a host of an installed cluster uses its unit", () => {
+  const nodes = [primary("host-a"), host("host-b", {}, OLD)];
+  const shown = { own: OWN, nodes, members: [], plan: plan(...nodes), hasUnits: true };
+  expect(upgradeText(shown, { colours: false })).toMatch(
+    /systemctl stop hotspare-host@host-b.*systemctl start hotspare-host@host-b/,
+  );
+});
