@@ -18,7 +18,7 @@ export function partlyReached({ hosts, proxies, pools: own }: JudgedView): reado
     const harm = serves
       ? `${host} serves. Requests that arrive at ${namesOf(blind)} wait for a while, then they fail with 503.`
       : `If ${host} took over, requests at ${namesOf(blind)} would not get to it.`;
-    const cure = `let the machine of ${namesOf(blind)} connect to the addresses listen and control of ${host}: look at firewalls and routes${serves ? detour(hosts, proxies) : ""}`;
+    const cure = `let the machine of ${namesOf(blind)} connect to the addresses listen and control of ${host}: look at firewalls and routes${serves ? detour({ pools: own, proxies }) : ""}`;
     const look = step(
       `Let ${namesOf(blind)} reach ${host}.`,
       "It runs. Look at firewalls and routes. On that machine:",
@@ -30,13 +30,13 @@ export function partlyReached({ hosts, proxies, pools: own }: JudgedView): reado
 }
 
 /** A network may take long to repair, and proxies move no pool whose primary most of them reach. */
-function detour(hosts: JudgedView["hosts"], proxies: JudgedView["proxies"]): string {
-  const reached = hosts.find(
-    ({ id, offline = null }) => offline === null && proxies.every(({ sees }) => (sees?.[id] ?? "up") === "up"),
-  );
+function detour({ pools, proxies }: Pick<JudgedView, "pools" | "proxies">): string {
+  const reached = pools
+    .flatMap(({ able = [] }) => able)
+    .find((id) => proxies.every(({ sees }) => (sees?.[id] ?? "up") === "up"));
   return reached === undefined
     ? ""
-    : `. Until then move its pools to ${reached.id} with hotspare switchover, on the machine of ${reached.id}`;
+    : `. Until then move its pools to ${reached} with hotspare switchover, on the machine of ${reached}`;
 }
 
 /** Returns whether another proxy has a route to the pool's newest primary. No takeover would help then. */

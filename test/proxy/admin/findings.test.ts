@@ -506,6 +506,13 @@ describe("where only some proxies reach a host, the page names them", () => {
     expect(JSON.stringify(foundBeside(followed(), { [A]: "down" }, null))).toContain("move its pools to host-b");
   });
 
+  test("the cure names no host that could not take over", () => {
+    const world = followed()
+      .after(1)
+      .heard(B, report(B, { fence: fence(A, 1), slot: 12 }, { candidate: false }));
+    expect(JSON.stringify(foundBeside(world, { [A]: "down" }, null))).toContain("move its pools to host-c");
+  });
+
   test("at a proxy that reaches all", () => {
     expect(beside(followed(), { [B]: "down" }, A)).toEqual([
       expect.stringMatching(/^warn: proxy-9 cannot reach host-b/),
