@@ -27,7 +27,7 @@ import {
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
-import { nameSuccessors } from "../core/addresses/name-successors.ts";
+import { leaveLimitMs, nameSuccessors } from "../core/addresses/name-successors.ts";
 import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
 import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
@@ -84,10 +84,8 @@ export interface AddressKeeperOptions extends AddressParts {
 }
 
 const BIND_AGAIN_MS = 1000;
-/** How long a stopping proxy waits for its helper, until another one has its addresses, and for late connections. */
+/** How long a stopping proxy waits for its helper, until a command has moved its addresses, and for late connections. */
 const PREPARE_MS = 1500;
-const LEAVE_MS = 2000;
-/** The same if a command moves some address. */
 const LEAVE_BY_COMMAND_MS = 10_000;
 const LATE_MS = 200;
 /** How many connections may wait to be accepted. Node.js accepts one in each turn of its event loop, or more. */
@@ -228,7 +226,8 @@ export class AddressKeeper {
     this.#departure = "leaving";
     this.#tellOwn();
     this.#send();
-    const limitMs = this.#addresses.some(({ move }) => move !== null) ? LEAVE_BY_COMMAND_MS : LEAVE_MS;
+    const hasCommand = this.#addresses.some(({ move }) => move !== null);
+    const limitMs = hasCommand ? LEAVE_BY_COMMAND_MS : leaveLimitMs(this.#shares, this.#state, this.#rules);
     await this.#until(() => this.#state.claims.size === 0, limitMs);
   }
 

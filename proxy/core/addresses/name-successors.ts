@@ -18,3 +18,13 @@ export function nameSuccessors(
     return to === undefined || to === rules.self ? share : { ...share, to };
   });
 }
+
+const LEAVE_MS = 2000;
+/** Longer than a helper refuses an address that it has found in use, as when two proxies asked for it at their start. */
+const LEAVE_TO_LATE_MS = 5000;
+
+/** Returns how long a stopping proxy waits until others have its addresses. It serves meanwhile. */
+export function leaveLimitMs(shares: readonly SharedAddress[], state: HolderState, rules: HolderRules): number {
+  const stays = membersOf(state, state.seenMs, rules).some(({ id, fitness }) => id !== rules.self && !fitness.leaving);
+  return stays && shares.some(({ to }) => to === undefined) ? LEAVE_TO_LATE_MS : LEAVE_MS;
+}

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { wantedHolders, type Member } from "../../../../proxy/core/addresses/choose-holders.ts";
 import { newHolderState, type HolderFitness } from "../../../../proxy/core/addresses/holder-state.ts";
-import { nameSuccessors } from "../../../../proxy/core/addresses/name-successors.ts";
+import { leaveLimitMs, nameSuccessors } from "../../../../proxy/core/addresses/name-successors.ts";
 import { stepHolders } from "../../../../proxy/core/addresses/step-holders.ts";
 import { parseNodeId, type NodeId } from "../../../../shared/ids.ts";
 
@@ -27,4 +27,15 @@ test.each([
   const shares = nameSuccessors([{ address, machine: "192.0.2.2" }], state, RULES);
   const members = [member(RESTARTED, restarted), member(HOLDER, { leaving: true, shares }), member(THIRD, third)];
   expect(wantedHolders(members, [address]).get(address)?.id).toBe(next);
+});
+
+test.each([
+  ["is fit", {}, 2000],
+  ["stops, too", { leaving: true }, 2000],
+  ["has just found the address in use", { able: [] }, 5000],
+  ["has just started", { ready: false }, 5000],
+])("a stopping holder limits its wait for the only other proxy, which %s", (_, third, limitMs) => {
+  const holding = { ...newHolderState(0), own: FIT, claims: new Map([[address, 1]]) };
+  const state = stepHolders(holding, { type: "beat", from: THIRD, report: { ...FIT, ...third, claims: [] } }, 1, RULES);
+  expect(leaveLimitMs(nameSuccessors([{ address, machine: "192.0.2.2" }], state, RULES), state, RULES)).toBe(limitMs);
 });
