@@ -48,6 +48,7 @@ import { PoolCalls } from "./calls/pool-calls.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { noteRoutePlace } from "./calls/route-place.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
+import { guardSocketListeners } from "./calls/socket-listeners.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
@@ -134,6 +135,7 @@ export class AppServer {
     } catch (error) {
       throw appFailure(options.app.name, error);
     }
+    if (isOfUser) guardSocketListeners(contexts, watch);
     isLoading = false;
     pool.open();
     return server;

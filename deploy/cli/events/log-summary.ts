@@ -228,7 +228,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [WRITE_KEYLESS]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover may repeat the write`, fields),
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
     [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),
-    [LISTENER_FAILED]: (fields) => mistake(`the listener of pool.on("${text(fields["event"])}") failed`, fields),
+    [LISTENER_FAILED]: (fields) =>
+      mistake(`the listener of ${text(fields["of"] ?? "pool")}.on("${text(fields["event"])}") failed`, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>

@@ -53,6 +53,11 @@ export class SlipLog {
     this.#log.error({ err: error, place: nearestPlace(error), request }, SLIP_INSIDE);
   }
 
+  /** A listener of a WebSocket has thrown. */
+  listener(error: unknown, event: string): void {
+    this.#log.error({ err: error, of: "socket", event, place: nearestPlace(error) }, LISTENER_FAILED);
+  }
+
   /** The application may have wanted the answer to be first, so this is no error. */
   waited(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place } of slips)

@@ -4,6 +4,7 @@ import { createReadStream } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
+import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
@@ -60,6 +61,14 @@ export default (async (app, { pool }) => {
     if (row) throw Object.assign(new Error("exists"), { statusCode: 409 });
   });
   app.post("/keyless", async () => (await pool.write(null, add("keyless"))).lsn);
+  void app.register(websocket).register(async (chat) => {
+    chat.get("/chat", { websocket: true }, (socket) => {
+      socket.on("message", (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
+    });
+    chat.get("/async-chat", { websocket: true }, (socket) => {
+      socket.on("message", async (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
+    });
+  });
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));
     return "ok";

@@ -71,6 +71,19 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
+it.each(["/chat", "/async-chat"])(
+  "the host survives a listener that throws at %s, and names its line",
+  async (path) => {
+    const socket = new WebSocket(`${address}${path}`);
+    await once(socket, "open");
+    for (const message of ["no JSON", "7"]) socket.send(message);
+    expect(await once(socket, "message")).toMatchObject([{ data: "7" }]);
+    await until(() => logged.some(({ err }) => err !== undefined));
+    expect(logged.find(({ err }) => err !== undefined)?.place).toContain(placeOf(path, "JSON.parse"));
+    socket.close();
+  },
+);
+
 it("the log names the missing `await` if the handler fails because it takes the promise for the result", async () => {
   expect(await post("/promised")).toBe("500");
   await until(() => logged.some(({ msg }) => msg === "a request failed"));
