@@ -2,7 +2,7 @@
  * The application of a pool with `run`: passes each request on to the program, and its answer back when everything on
  * which it rests is published. Nothing is loaded into the program.
  */
-import { Agent, IncomingMessage, METHODS, type OutgoingHttpHeaders, type ServerResponse } from "node:http";
+import { Agent, IncomingMessage, METHODS, type OutgoingHttpHeaders } from "node:http";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
@@ -24,6 +24,7 @@ import {
   bodyOf,
   forward,
   isEventStream,
+  passOn,
   receivedBody,
   shortBody,
   type Body,
@@ -189,7 +190,10 @@ class ProgramAnswers {
     reply.raw.writeHead(status, headers);
     reply.raw.once("close", () => response.destroy());
     reply.raw.flushHeaders();
-    const passed = passOn(response, reply.raw, { gate, scanTouched });
+    const passed = passOn(response, reply.raw, async () => {
+      await scanTouched();
+      await gate.flushed();
+    });
     // Nobody waits for the end of an endless answer.
     if (!isEventStream(response)) await passed;
     return reply;
@@ -357,24 +361,6 @@ function sendWhole(reply: FastifyReply, { status, headers, body }: WholeAnswer):
   const length = body.length > 0 ? { "content-length": body.length } : {};
   reply.raw.writeHead(status, { ...headers, ...length }).end(body);
   return reply;
-}
-
-/** Passes each piece on as soon as what the program has written before is published. */
-async function passOn(
-  response: IncomingMessage,
-  client: ServerResponse,
-  { gate, scanTouched }: Pick<RunningProgram, "gate" | "scanTouched">,
-): Promise<void> {
-  try {
-    for await (const piece of response) {
-      await scanTouched();
-      await gate.flushed();
-      if (!client.write(piece)) await new Promise((resolve) => client.once("drain", resolve).once("close", resolve));
-    }
-    client.end();
-  } catch {
-    client.destroy();
-  }
 }
 
 /** An answer, because the proxy would send the request again after an error of this host. */

@@ -6,6 +6,7 @@ import {
   type ClientRequest,
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
+  type ServerResponse,
 } from "node:http";
 import { Socket } from "node:net";
 import { finished } from "node:stream";
@@ -170,4 +171,30 @@ export const endToEnd = (headers: IncomingHttpHeaders): OutgoingHttpHeaders =>
 export function answerHeaders(headers: IncomingHttpHeaders, port: number): OutgoingHttpHeaders {
   const [, named, path] = /^https?:\/\/[^/?#]+:(\d+)(\/(?![/\\]).*)$/i.exec(headers.location ?? "") ?? [];
   return { ...endToEnd(headers), ...(Number(named) === port && { location: path }) };
+}
+
+/** Passes each piece on as soon as what the program has written before is published. */
+export async function passOn(
+  response: IncomingMessage,
+  client: ServerResponse,
+  published: () => Promise<void>,
+): Promise<void> {
+  try {
+    for await (const piece of response) {
+      await published();
+      if (!client.write(piece)) await drained(client);
+    }
+    client.end();
+  } catch {
+    client.destroy();
+  }
+}
+
+/** Leaves no listener behind, because a long download waits thousands of times. */
+function drained(client: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => resolve(void client.off("drain", done).off("close", done));
+    if (client.destroyed) resolve();
+    else client.on("drain", done).on("close", done);
+  });
 }

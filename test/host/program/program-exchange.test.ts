@@ -4,7 +4,7 @@ import { Agent, createServer, request, type IncomingMessage, type Server } from 
 import { createServer as createRawServer, type AddressInfo, type Server as RawServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { answerHeaders, forward, receivedBody } from "../../../host/program/program-exchange.ts";
+import { answerHeaders, forward, passOn, receivedBody } from "../../../host/program/program-exchange.ts";
 
 const REFUSAL = "HTTP/1.1 401 Unauthorized\r\ncontent-length: 6\r\n\r\nlog in";
 
@@ -52,4 +52,15 @@ test.each([
   ["/sub/", "/sub/"],
 ])("a redirect of a server on port 43199 to %s leads to %s", (location, expected) => {
   expect(answerHeaders({ location }, 43_199)).toEqual({ location: expected });
+});
+
+test("a long download leaves no listeners at its response, of which Node.js would warn", async () => {
+  const to = { port: await portOf(createServer((_, response) => response.end(Buffer.alloc(2e7)))), agent: new Agent() };
+  const counts = new Set<number>();
+  const host = createServer((raw, response) => {
+    const published = async (): Promise<void> => void counts.add(response.listenerCount("close"));
+    void receivedBody(raw).then(async (body) => await passOn(await forward({ raw, body }, to), response, published));
+  });
+  const answer = await fetch(`http://127.0.0.1:${await portOf(host)}/`);
+  expect([(await answer.bytes()).length, counts.size]).toEqual([2e7, 1]);
 });
