@@ -35,7 +35,9 @@ export function openTraffic(
 export function trafficSettings(
   config: Config,
   self: NodeId,
-  known: Pick<TrafficSettings, "addresses" | "exported" | "released"> & { issued: IssuedTraffic | undefined },
+  known: Pick<TrafficSettings, "addresses" | "exported" | "released" | "abandoned"> & {
+    issued: IssuedTraffic | undefined;
+  },
 ): TrafficSettings {
   const { pools, takeover, proxies } = config;
   const { trust = [], accessLog = false } = proxies.find(({ id }) => id === self) ?? {};

@@ -8,8 +8,8 @@ import { initialStatus, type ConfigStatus } from "../shared/live-config/config-s
 import { reasonOf, unreachable } from "../shared/errors.ts";
 import { randomId, type BootId, type NodeId } from "../shared/ids.ts";
 import { poolDecisions } from "../shared/formats/revisions/decisions.ts";
-import type { AddressKeeper, Service } from "./addresses/address-keeper.ts";
-import { isReady, serviceOf } from "./addresses/service-of.ts";
+import type { AddressKeeper } from "./addresses/address-keeper.ts";
+import { isReady, serviceOf, type Service } from "./addresses/service-of.ts";
 import type { CertificateKeeper } from "./certificates/certificate-keeper.ts";
 import { openAddresses, openCertificates } from "./open-keepers.ts";
 import { requireGuard } from "../shared/live-config/start-obstacles.ts";
@@ -389,7 +389,7 @@ class ProxyNode {
     return trafficSettings(this.#config, this.#options.id, {
       addresses: this.#addresses.data,
       exported: poolDecisions(this.#state.decisions).exported,
-      released: this.#keeper?.released() ?? [],
+      ...this.#keeper?.givenUp(),
       issued: this.#certificates?.traffic(),
     });
   }

@@ -68,8 +68,9 @@ export class AddressCommands {
   tell(wanted: readonly WantedAddress[]): void {
     for (const address of this.#runs.keys())
       if (!wanted.some(({ ip }) => bareIp(ip) === address)) this.#runs.delete(address);
-    for (const { ip, move, mode, round } of wanted) {
+    for (const { ip, move, mode, round, waits = false } of wanted) {
       const [last, line] = [this.#runs.get(bareIp(ip)), String(move)];
+      if (waits && mode !== "watch" && (last?.purpose === "try" || last?.round === round)) continue;
       const isNew = last !== undefined && last.endedMs !== null && last.line !== line;
       const purpose = isNew && mode === "watch" ? "try" : this.#due(last, mode !== "watch", round);
       if (move !== null && purpose !== null) void this.#run(bareIp(ip), move, { purpose, round, line });

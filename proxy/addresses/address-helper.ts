@@ -29,6 +29,8 @@ export interface WantedAddress {
   readonly round: number;
   /** The own address of a machine that still has connections to this one; `null`: none. */
   readonly machine: string | null;
+  /** Only a new round may run `move` at present. See `mayMisleadRoute`. */
+  readonly waits?: boolean;
 }
 
 const NO_MACHINE = "0.0.0.0";

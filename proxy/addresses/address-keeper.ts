@@ -17,24 +17,24 @@ import type { KeyRing } from "../../shared/signature/key-ring.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import {
   BEAT_MS,
+  mayMisleadRoute,
   newHolderState,
   READY_MS,
   type HolderFitness,
   type HolderRules,
-  type Prospect,
   type SharedAddress,
-  type Writer,
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
 import { leaveLimitMs, nameSuccessors } from "../core/addresses/name-successors.ts";
-import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
+import { holdersOf, isCutOff, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
 import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers, type AddressMoversOptions } from "./address-movers.ts";
 import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
+import type { Service } from "./service-of.ts";
 
 /** What floating addresses need from outside. */
 export interface AddressParts extends Pick<AddressMoversOptions, "inherited"> {
@@ -50,27 +50,6 @@ export interface AddressParts extends Pick<AddressMoversOptions, "inherited"> {
   readonly hardwareOf: (name: string) => string | null;
 }
 
-/** How well this proxy serves its clients now. */
-export interface Service {
-  /** It accepts connections. */
-  readonly accepts: boolean;
-  /** An operator took it offline. */
-  readonly offline: boolean;
-  readonly someRouted: boolean;
-  readonly allRouted: boolean;
-  /** The same without pools that have just been added, or that no proxy can serve. */
-  readonly usedRouted: boolean;
-  /** A host to which it sends requests answers late. */
-  readonly doubts: boolean;
-  /** `null`: no pool has a host. */
-  readonly writer: Writer | null;
-  readonly prospect: Prospect;
-  /** When it sent the last heartbeat that one of its primaries has answered. */
-  readonly answeredMs: number;
-  /** Grows when a pool gets another primary. */
-  readonly epochs: number;
-}
-
 export interface AddressKeeperOptions extends AddressParts {
   readonly self: NodeId;
   readonly bootId: BootId;
@@ -79,7 +58,7 @@ export interface AddressKeeperOptions extends AddressParts {
   readonly config: () => Config;
   readonly service: () => Service;
   readonly onEvent: (event: ChangeEvent) => void;
-  /** Called when `released` has changed. */
+  /** Called when `givenUp` has changed. */
   readonly onRelease: () => void;
 }
 
@@ -107,6 +86,8 @@ export class AddressKeeper {
   /** `null`: this proxy keeps its addresses. */
   #handover: Promise<void> | null = null;
   #stops = false;
+  /** It has given up addresses because it seems to be cut off, and still does. */
+  #isCutOff = false;
   /** Addresses that the helper can keep for the connections that there are. */
   #shares: readonly SharedAddress[] = [];
   /** Addresses that another proxy has by now, with connections here, and since when. */
@@ -148,9 +129,11 @@ export class AddressKeeper {
     return addressStatuses(this.#addresses, known, this.#options.clock.monotonicMs());
   }
 
-  /** Returns the addresses whose connections must end although this proxy goes on: an operator took it offline. */
-  released(): readonly string[] {
-    return this.#stops ? [] : [...this.#finishing.keys()];
+  /** Returns the addresses whose connections must end although this proxy goes on: an operator took it offline, or it is cut off. */
+  givenUp(): { readonly released: readonly string[]; readonly abandoned: readonly string[] } {
+    // The helper resets the connections to the others.
+    const routed = this.#addresses.filter(({ move }) => this.#isCutOff && move !== null);
+    return { released: this.#stops ? [] : [...this.#finishing.keys()], abandoned: routed.map(({ ip }) => bareIp(ip)) };
   }
 
   /**
@@ -326,6 +309,9 @@ export class AddressKeeper {
         this.#options.onRelease();
       }
     for (const address of claims.keys()) this.#endShare(address);
+    const wasCutOff = this.#isCutOff;
+    this.#isCutOff = (wasCutOff || before.claims.size > 0) && isCutOff(this.#state, nowMs, rules);
+    if (this.#isCutOff !== wasCutOff) this.#options.onRelease();
     const isChanged =
       claims.size !== before.claims.size || [...claims.keys()].some((address) => !before.claims.has(address));
     if (isChanged || [...rounds].some(([address, round]) => before.rounds.get(address) !== round)) this.#tellMovers();
@@ -361,7 +347,8 @@ export class AddressKeeper {
     const wanted = this.#addresses.map(({ ip, on, move }): WantedAddress => {
       const address = bareIp(ip);
       const machine = passing.get(address)?.machine ?? null;
-      return { ip, on, move, mode: this.#modeOf(address), round: rounds.get(address) ?? 0, machine };
+      const waits = move !== null && mayMisleadRoute(this.#state, address);
+      return { ip, on, move, mode: this.#modeOf(address), round: rounds.get(address) ?? 0, machine, waits };
     });
     this.#movers?.disinherit(this.#holders.keys());
     this.#movers?.tell(wanted);

@@ -12,7 +12,27 @@ import type { PoolView } from "../core/failover/pool-view.ts";
 import type { PeerProxy } from "../core/failover/peer-opinions.ts";
 import { allPoolsRouted, type ProxyState } from "../core/step.ts";
 import { isShutOut, type ProxyStatus } from "../status/proxy-status.ts";
-import type { Service } from "./address-keeper.ts";
+
+/** How well this proxy serves its clients now. */
+export interface Service {
+  /** It accepts connections. */
+  readonly accepts: boolean;
+  /** An operator took it offline. */
+  readonly offline: boolean;
+  readonly someRouted: boolean;
+  readonly allRouted: boolean;
+  /** The same without pools that have just been added, or that no proxy can serve. */
+  readonly usedRouted: boolean;
+  /** A host to which it sends requests answers late. */
+  readonly doubts: boolean;
+  /** `null`: no pool has a host. */
+  readonly writer: Writer | null;
+  readonly prospect: Prospect;
+  /** When it sent the last heartbeat that one of its primaries has answered. */
+  readonly answeredMs: number;
+  /** Grows when a pool gets another primary. */
+  readonly epochs: number;
+}
 
 export function serviceOf(
   state: ProxyState,

@@ -150,6 +150,7 @@ export class DataPlane implements Traffic, Plane {
     for (const [pool, relay] of before) if (!this.#relays.has(pool)) relay.gate.close("gone");
     this.#export();
     this.#listener.release(settings.released ?? [], settings.finishMs);
+    this.#listener.reset(settings.abandoned ?? []);
   }
 
   #export(): void {

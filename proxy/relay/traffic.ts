@@ -38,6 +38,8 @@ export interface TrafficSettings {
    * proxy stopped. Absent: none.
    */
   readonly released?: readonly string[];
+  /** Routed addresses that this proxy has given up because it is cut off. Their clients get a reset. Absent: none. */
+  readonly abandoned?: readonly string[];
   /** How long a started response of a replaced host may stand still. */
   readonly lingerMs: number;
   /** How long it may take to end. */

@@ -119,6 +119,7 @@ const SettingsSchema = Type.Object({
   exported: Type.Array(Type.Object({ pool: Name, by: Type.String(), atMs: Type.Number(), reason: Type.String() })),
   addresses: Type.Array(Type.Object({ host: Name, address: AddressSchema })),
   released: Type.Optional(Type.Array(Name)),
+  abandoned: Type.Optional(Type.Array(Name)),
   lingerMs: Type.Number(),
   finishMs: Type.Number(),
   trust: Type.Array(Name),

@@ -58,22 +58,28 @@ afterEach(async () => {
   await cluster.end();
 });
 
+/** Returns the address, once it has a holder. */
+async function start(): Promise<string> {
+  cluster = new AddressCluster({ move: ["./move-route.sh", "router"] });
+  const [, script = ""] =
+    /```sh\n(#!\/bin\/sh\n# usage: move-route[^`]*)```/.exec(readFileSync(join(root, "docs/addresses.md"), "utf8")) ??
+    [];
+  writeFileSync(join(cluster.folder, "move-route.sh"), script, { mode: 0o755 });
+  startRouter();
+  const [address = ""] = cluster.addresses;
+  for (const machine of MACHINES) cluster.lan.run(machine, "ip", "addr", "add", `${address}/32`, "dev", "lo");
+  cluster.lan.run("clients", "ip", "route", "add", `${address}/32`, "via", cluster.lan.address(ROUTER));
+  for (const machine of MACHINES) {
+    cluster.start("host", machine);
+    cluster.start("proxy", machine);
+  }
+  await until(() => holder() !== null, { everyMs: 50 });
+  return address;
+}
+
 describe.skipIf(missing !== null)("an address that a command moves (root, sshd)", () => {
   it("leads to another proxy when its holder dies, as the documentation shows", { timeout: 300_000 }, async () => {
-    cluster = new AddressCluster({ move: ["./move-route.sh", "router"] });
-    const [, script = ""] =
-      /```sh\n(#!\/bin\/sh\n# usage: move-route[^`]*)```/.exec(readFileSync(join(root, "docs/addresses.md"), "utf8")) ??
-      [];
-    writeFileSync(join(cluster.folder, "move-route.sh"), script, { mode: 0o755 });
-    startRouter();
-    const [address = ""] = cluster.addresses;
-    for (const machine of MACHINES) cluster.lan.run(machine, "ip", "addr", "add", `${address}/32`, "dev", "lo");
-    cluster.lan.run("clients", "ip", "route", "add", `${address}/32`, "via", cluster.lan.address(ROUTER));
-    for (const machine of MACHINES) {
-      cluster.start("host", machine);
-      cluster.start("proxy", machine);
-    }
-    await until(() => holder() !== null, { everyMs: 50 });
+    const address = await start();
     await cluster.write({ attemptMs: 1000 });
     for (let deaths = 0; deaths < 2; deaths += 1) {
       const last = holder() ?? "";
@@ -90,5 +96,18 @@ describe.skipIf(missing !== null)("an address that a command moves (root, sshd)"
     await until(() => holder() === fit, { everyMs: 50 });
     await cluster.written();
     expect((await cluster.figures("check")).lost).toEqual([]);
+  });
+
+  it("resets the clients that wait at a holder which is cut off", { timeout: 300_000 }, async () => {
+    await start();
+    await until(() => MACHINES.every((machine) => cluster.isReady(machine)), { everyMs: 100 });
+    const last = holder() ?? "";
+    if (cluster.primaryOf(last) === `host-${last}`) cluster.command(last, "switchover");
+    await cluster.write({ attemptMs: 120_000, clients: 6 });
+    cluster.cutFromNodes(last, MACHINES);
+    await until(() => holder() !== last, { everyMs: 50 });
+    await cluster.written();
+    const { setbacks, lost } = await cluster.figures("check");
+    expect([Object.keys(setbacks), lost]).toEqual([["ECONNRESET"], []]);
   });
 });

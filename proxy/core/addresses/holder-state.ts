@@ -250,6 +250,17 @@ export function mayHaveBeenTaken(before: HolderState, state: HolderState, { prox
   });
 }
 
+/**
+ * Returns whether a command of this proxy might lead an address away from a healthy majority. Its host goes on writing until
+ * the others depose it, and a command cannot ask the network first. So a lone holder does not repeat its move for a while,
+ * and a proxy that has lost several others at once makes none.
+ */
+export function mayMisleadRoute({ aloneMs, seenMs, peers, announced }: HolderState, address: string): boolean {
+  if (aloneMs === null || seenMs - aloneMs >= READY_MS) return false;
+  const lost = [...peers.values()].filter(({ isRefused, heardMs }) => !isRefused && aloneMs - heardMs < READY_MS);
+  return lost.length >= (announced.has(address) ? 1 : 2);
+}
+
 /** Returns whether a primary has answered since the beats of all other proxies ceased. */
 const reachesPrimary = ({ peers, answeredMs }: HolderState): boolean =>
   [...peers.values()].every(({ heardMs }) => answeredMs > heardMs + BEAT_MS);

@@ -166,6 +166,13 @@ export class ClientListener {
     }
   }
 
+  /** Resets the connections to these addresses, so that their clients ask the next holder and do not wait here. */
+  reset(addresses: readonly string[]): void {
+    for (const [socket] of addresses.flatMap((address) => this.#connectionsTo(address)))
+      // Node.js cannot reset a socket while it shuts down.
+      if (!socket.writableEnded) socket.resetAndDestroy();
+  }
+
   isReleased(socket: Socket): boolean {
     return this.#released.size > 0 && this.#released.has(plainAddress(socket.localAddress ?? "") ?? "");
   }

@@ -116,3 +116,16 @@ it("the address commands of a proxy try a changed command at once", async () => 
   await until(() => ended === 2);
   expect(commands.states().get(IP)).toMatch(/^failed:/);
 });
+
+it.each([
+  ["take the address", "watch", "free"],
+  ["repeat its move", "hold", "held"],
+] as const)("a proxy that may be cut off does not %s", async (_, mode, state) => {
+  await says(mode, state);
+  aheadMs += 11_000;
+  commands.tell([
+    { ip: `${IP}/32`, on: null, move: ["./move.sh", "astray"], mode: "hold", round: 0, machine: null, waits: true },
+  ]);
+  await nextAfter(0);
+  expect(calls().slice(1)).toEqual([`here move ${IP} proxy-1`]);
+});

@@ -2,6 +2,7 @@
 import type { NodeId } from "../../../../shared/ids.ts";
 import {
   BEAT_MS,
+  mayMisleadRoute,
   newHolderState,
   type HolderReport,
   type Prospect,
@@ -186,6 +187,10 @@ export class HolderWorld {
   seenBy(id: NodeId): readonly (NodeId | null)[] {
     const holders = holdersOf(this.#of(id).state, this.nowMs, this.#rules(id));
     return this.#addresses.map((address) => holders.get(address) ?? null);
+  }
+
+  withholdsCommand(id: NodeId, address: string): boolean {
+    return mayMisleadRoute(this.#of(id).state, address);
   }
 
   #tell(id: NodeId, event: HolderEvent): void {

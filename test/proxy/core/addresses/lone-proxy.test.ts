@@ -74,3 +74,19 @@ it("a cut-off holder that hears another machine use its address neither defends 
   world.run(2500);
   expect([world.layout(), world.announcements(FIRST, ADDRESS)]).toEqual([[[SECOND]], before]);
 });
+
+it.each([
+  [3, FIRST, true],
+  [3, SECOND, true],
+  [2, FIRST, true],
+  [2, SECOND, false],
+])("a cluster of %i loses its link to %s, which then withholds its command for a while: %s", (count, id, waits) => {
+  const world = settled(count);
+  world.cut = new Set([id]);
+  // Its command has not run, so it has not announced the address.
+  world.change(SECOND, { barred: true });
+  world.run(5000);
+  expect(world.withholdsCommand(id, ADDRESS)).toBe(waits);
+  world.run(7000);
+  expect(world.withholdsCommand(id, ADDRESS)).toBe(false);
+});
