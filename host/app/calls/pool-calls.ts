@@ -49,6 +49,8 @@ export const OWN_CODE = "an async function";
 
 /** So many calls are remembered whose results nobody has used yet. */
 const MAX_UNUSED = 100;
+/** A loop of the application may call the pool until its job has ended. */
+const MAX_ROUNDS = 100;
 
 const storage = new AsyncLocalStorage<PoolCalls>();
 
@@ -161,6 +163,16 @@ export class PoolCalls {
       if (left.length === 0) break;
     }
     return this.takeSlip();
+  }
+
+  /** Like `over`, but only for reads and writes: a job may call `complete` inside a step. */
+  async statementsOver(): Promise<void> {
+    for (let round = 0; round < MAX_ROUNDS; round += 1) {
+      const left = [...this.#running].filter(({ call }) => call.startsWith("pool."));
+      if (left.length === 0 && this.#fresh === 0) return;
+      while (left.some((call) => this.#running.has(call))) await this.#nextEnd();
+      await nextTurn();
+    }
   }
 
   /** Tells of the failures that nobody handles, forgets them, and returns the first; `null`: none. */

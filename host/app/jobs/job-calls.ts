@@ -49,8 +49,9 @@ export class JobCalls {
     return this.#calls.enter(run);
   }
 
-  /** @throws the first failure that nobody has handled so far */
+  /** Waits for the reads and writes under way. @throws the first failure that nobody has handled so far */
   async refuseAfterSlip(): Promise<void> {
+    if (!this.#calls.isQuiet) await this.#calls.statementsOver();
     // The job may just have caught it, which Node.js says later.
     if (this.#calls.hasSlip) await nextTurn();
     const slip = this.#calls.takeSlip();

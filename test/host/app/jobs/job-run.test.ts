@@ -143,3 +143,22 @@ test("a second complete does not hide why the first has failed", async () => {
     ),
   ).toContain("no such table: nowhere");
 });
+
+test("a job is not completed while a call without await may still fail", async () => {
+  const read = Promise.withResolvers<void>();
+  const { kept, run } = attempt(
+    () => undefined,
+    () => read.promise,
+  );
+  const performed = run.perform({
+    run: async ({ pool, complete }) => {
+      void pool.read("local", "select 1");
+      await complete();
+    },
+  });
+  for (let turn = 0; turn < 20; turn += 1) await kept.clock.pass(100);
+  expect(kept.all("select state from jobs")).toEqual([{ state: "running" }]);
+  read.resolve();
+  await until(async () => (await kept.clock.pass(10), run.isEnded));
+  await performed;
+});
