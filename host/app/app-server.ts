@@ -43,7 +43,7 @@ import {
 import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
-import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld } from "./calls/held-answer.ts";
+import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld, withdrawSuccess } from "./calls/held-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { noteRoutePlace } from "./calls/route-place.ts";
@@ -342,6 +342,7 @@ function leavesBody(raw: IncomingMessage): boolean {
 function override(reply: FastifyReply, payload: unknown, failure: HotspareError): string {
   discard(payload);
   for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
+  withdrawSuccess(reply);
   reply.code(failure.status).type(PROBLEM_TYPE);
   return JSON.stringify(problemOf(failure));
 }

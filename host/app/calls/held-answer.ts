@@ -51,8 +51,23 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
     if (!slip?.failure || own.isError) return send(null);
     discard(payload);
     scope.hasSlipped = true;
+    withdrawSuccess(reply);
     return send(errorOf(slip.failure.error));
   });
+}
+
+const OF_SUCCESS = ["location", "authorization", "cache-control", "etag", "content-disposition"];
+
+/** Takes back the headers of a success that did not happen. A sign-up with a taken name must not log its client in. */
+export function withdrawSuccess(reply: FastifyReply): void {
+  for (const name of OF_SUCCESS) reply.removeHeader(name);
+  const { raw } = reply;
+  const writeHead = raw.writeHead.bind(raw);
+  // Plugins add the cookies of the handler in their own hooks, which run later.
+  raw.writeHead = (...head: readonly unknown[]): typeof raw => {
+    reply.removeHeader("set-cookie");
+    return Reflect.apply(writeHead, raw, head) as typeof raw;
+  };
 }
 
 /** A handler may await a call later, and handle its failure then. */
@@ -64,6 +79,7 @@ export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: C
     const slip = isHeld(reply) || reply.raw.headersSent ? null : scope.calls.takeSlip();
     if (!slip?.failure) return;
     scope.hasSlipped = true;
+    withdrawSuccess(reply);
     reply.send(errorOf(slip.failure.error));
   });
   reply.raw.once("close", cancel);

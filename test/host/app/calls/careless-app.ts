@@ -73,6 +73,10 @@ export default (async (app, { pool }) => {
     void pool.write(request, add("good"));
     return "ok";
   });
+  app.post("/sign-up", { onSend: async (_, reply) => void reply.header("set-cookie", "user=1") }, (request, reply) => {
+    void pool.write(request, bad);
+    return reply.redirect("/me");
+  });
   app.post("/bad", async (request) => {
     void pool.write(request, bad);
     return "ok";

@@ -71,6 +71,12 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
+it("the error for a write without `await` has neither the cookie nor the redirect of the success", async () => {
+  const { status, headers } = await fetch(`${address}/sign-up`, { method: "POST" });
+  expect([status, headers.get("set-cookie"), headers.get("location")]).toEqual([500, null, null]);
+  await until(() => missing().length > 0);
+});
+
 it.each(["/chat", "/async-chat"])(
   "the host survives a listener that throws at %s, and names its line",
   async (path) => {
