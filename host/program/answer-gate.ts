@@ -48,6 +48,8 @@ export interface Writer {
   readonly began: string;
   isSlow: boolean;
   isNamed: boolean;
+  /** Whether the program has got it. */
+  isSent?: true;
   readonly cancel: Cancel;
 }
 
@@ -100,6 +102,11 @@ export class AnswerGate<Answer> {
   /** Whether a request that may write is under way. */
   get hasWriters(): boolean {
     return this.#writers.size > 0;
+  }
+
+  /** Keys of unanswered requests that the program has got, and that no record names. */
+  get sent(): readonly string[] {
+    return [...this.#writers].filter(({ isSent, isNamed }) => isSent && !isNamed).map(({ key }) => key);
   }
 
   /** Resolves when a request that may write may begin. */

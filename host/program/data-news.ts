@@ -6,6 +6,8 @@ import { join } from "node:path";
 import type { PoolAccess } from "../commit/pool-access.ts";
 import { isDatabase } from "./data/folder-files.ts";
 
+export const SAVES_WHOLE =
+  ". If the program itself saves its database as a whole, as sql.js does, let it open the file with node:sqlite or better-sqlite3 instead";
 const OWN_COPY =
   ". If the program itself writes a copy there, put the word backup into its name, and close it well before it is overwritten. If it restores one, let it use the backup API of SQLite";
 
@@ -18,7 +20,7 @@ export function keptData(file: string, moved: string | null): string {
     moved === null
       ? `somebody has written to ${file} while the program used it`
       : `somebody has moved another file over ${file} while a request used it. The program has written to that file, which is in ${moved} now`;
-  return `${what}. The pool has put its own data back, with every acknowledged write. To restore a backup, run \`sqlite3 -readonly BACKUP ".backup ${file}"\`${moved === null ? OWN_COPY : ""}`;
+  return `${what}. The pool has put its own data back, with every acknowledged write. To restore a backup, run \`sqlite3 -readonly BACKUP ".backup ${file}"\`${moved === null ? SAVES_WHOLE + OWN_COPY : ""}`;
 }
 
 /** @param names the former and the present name of each database that somebody has renamed while the program used it. */

@@ -267,6 +267,7 @@ class ProgramAnswers {
     try {
       await ready().catch(notReceived);
       const sentMs = this.#options.clock.monotonicMs();
+      writer.isSent = true;
       const beganMs = misplaced.begins(request.raw.headers["content-type"]);
       if (request.own === undefined) health.failedWrites.began(watched);
       const answer = await this.#ask(request, port, keepMs).catch(async (error: unknown): Promise<StoredAnswer> => {

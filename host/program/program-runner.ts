@@ -360,7 +360,7 @@ export class ProgramRunner implements PrimaryTask {
       if (this.#program?.gate === gate) [this.#program, this.#awaited] = [null, awaited()];
       await Promise.all([program.stop(), gate.close(new HotspareError("HS_NOT_APPLIED", {}))]);
       const shared = { ...this.#options, published: this.#published, isTaken };
-      if (isLost && !isTaken()) isLost = !(await publishReplaced(folder, health, shared));
+      if (isLost && !isTaken()) isLost = !(await publishReplaced(folder, health, { ...shared, gate }));
       const start = { startMark: hasAnswered ? null : mark, hasFailed };
       if (!isTaken()) reportFolder(folder, { ...shared, health, deleted, isLost, ...start });
       folder.close();

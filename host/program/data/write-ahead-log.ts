@@ -321,6 +321,14 @@ export function hasCommits(path: string): boolean {
   return bytes !== header.length || header.readUInt32LE(16) > 0;
 }
 
+const PAGE_SIZES = [512, 1024, 2048, 4096, 8192, 16_384, 32_768, 65_536];
+
+/** Whether the log of a database has only the one frame of `begin`, so that the program has committed nothing through SQLite. */
+export function hasUnusedLog(path: string): boolean {
+  const logBytes = statSync(`${path}-wal`, { throwIfNoEntry: false })?.size;
+  return PAGE_SIZES.some((pageBytes) => logBytes === placeOf(1, pageBytes));
+}
+
 /** Whether the program has locked the database, so that this host has to try again. */
 export const isLocked = (error: unknown): boolean =>
   error instanceof Error && "errcode" in error && (Number(error.errcode) & 0xff) === SQLITE_BUSY;

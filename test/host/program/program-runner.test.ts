@@ -42,6 +42,7 @@ import { quickClock } from "../../quick-clock.ts";
 import { programRank } from "../../../shared/wire/program-report.ts";
 import { until } from "../../until.ts";
 import { FakePoolAccess, fenceOf } from "../app/http/fake-pool-access.ts";
+import { findAnswer } from "../../../host/program/tables/stored-answers.ts";
 import { NO_LARGE_FILES } from "./no-large-files.ts";
 
 /** Keeps its database open, as most servers do. */
@@ -334,6 +335,25 @@ test.runIf(process.platform === "linux")(
     expect(offers).toEqual([]);
   },
 );
+
+test.runIf(process.platform === "linux").each([
+  ["does not run again if its server commits nothing through SQLite", PROGRAM, "unanswered"],
+  ["runs again if its server uses SQLite", COUNTER, null],
+])("a request during which its database is replaced %s", async (_, server, known) => {
+  const [own, saved] = [join(root, "data", "app.db"), join(root, "saved.db")];
+  makeBackup(own, 1);
+  makeBackup(saved, 2);
+  runner = start(server);
+  access.become("primary");
+  await ask("POST");
+  const program = (await runner.running)!;
+  (await program.gate.admit("saves")).isSent = true;
+  renameSync(saved, own);
+  await expect(program.scan()).rejects.toThrow();
+  await until(() => notices.length > 0);
+  expect(findAnswer(memory as unknown as Db, "saves")).toBe(known);
+  expect(notices[0]?.includes("sql.js")).toBe(known !== null);
+});
 
 /** Makes a database with so many rows that no program has open. */
 function makeBackup(file: string, rows: number): void {
