@@ -54,7 +54,7 @@ export async function withVault<T>(
 }
 
 const START_MEMBERS =
-  ". Two members of the vault must run, also while all hosts are stopped: start them if they do not";
+  ". Two members of the vault must run, also while all hosts are stopped: start them if they do not. If they do, hotspare doctor names the cause, such as another secret";
 
 /** The share may hang, and a command that only adds a remark from it must still end. */
 const GLANCE_MS = 5000;

@@ -237,7 +237,9 @@ const blocked = (id: string, advertise: Address, unreached: string, links: Links
   passingError(
     SUBJECT,
     `${id}: ${formatAddress(advertise)} (listen) accepts no connection: ${unreached}`,
-    FIREWALL,
+    isLoopback(advertise.host)
+      ? `other machines cannot reach a loopback address: if ${id} runs on another one, put the address of that machine into listen. Otherwise ${FIREWALL}`
+      : FIREWALL,
     links,
   );
 
