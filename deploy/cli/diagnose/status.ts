@@ -24,6 +24,7 @@ import { formatAddress } from "../../../shared/net/address.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { isServedElsewhere } from "../../../proxy/status/findings/reach-findings.ts";
+import { isShutOut } from "../../../proxy/status/proxy-status.ts";
 import { mayBeCutOff } from "../../../proxy/status/findings/judged-view.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
@@ -110,7 +111,7 @@ const toldApart = ({ hosts, proxies }: Config, own: ReadonlySet<string>): Readon
   own.size === hosts.length + proxies.length ? new Set() : own;
 
 /** Sets the exit code. @throws {HotspareError} HS_UNREACHABLE, HS_POOL_UNSERVED. */
-function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
+function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
   const { pools, source } = status;
   if (source === "nobody") {
     const addresses = [...proxies.map(({ admin }) => admin), ...hosts.map(({ control }) => control)];
@@ -120,7 +121,7 @@ function refuse({ proxies, hosts }: Config, status: ClusterStatus): void {
   const unserved = pools.find((pool) => !isAsWanted(pool));
   if (!unserved) {
     refuseUnheld(status);
-    refuseCutOffHolder(status);
+    refuseCutOffHolder(status, tls);
     return refuseExpired(status);
   }
   const { id, state, trouble = null } = unserved;
@@ -147,9 +148,14 @@ function refuseUnheld({ addresses, pools, proxies, source }: ClusterStatus): voi
 }
 
 /** Clients of a floating address get what its holder reaches, however well this machine's proxy is. */
-function refuseCutOffHolder({ addresses, pools, proxies }: ClusterStatus): void {
+function refuseCutOffHolder({ addresses, pools, proxies }: ClusterStatus, tls: Config["tls"]): void {
   for (const { ip, holder, pool } of addresses) {
-    const unreached = proxies.find(({ id }) => id === holder)?.unreached ?? [];
+    const proxy = proxies.find(({ id }) => id === holder);
+    if (proxy !== undefined && isShutOut(proxy, tls)) {
+      const reason = `${holder} has this address, but its certificate has expired. Run hotspare doctor`;
+      throw new HotspareError("HS_UNREACHABLE", { what: "the cluster", address: ip, reason });
+    }
+    const unreached = proxy?.unreached ?? [];
     const lost = pools.find(({ id, primary }) => (pool ?? id) === id && unreached.includes(primary ?? ""));
     if (lost === undefined) continue;
     const reason = `${holder} has this address, but does not reach ${lost.primary}. Run hotspare doctor`;

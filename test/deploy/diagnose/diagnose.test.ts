@@ -995,3 +995,24 @@ test.each(["tls.control.cert", "listen"])(
     expect(restarts).toEqual([expect.stringMatching(/^first repair what hotspare config check names/)]);
   },
 );
+
+test("the doctor lets the holder of an address renew its expired certificate first", () => {
+  const concerns = [{ reason: "tls.data.cert: the certificate of CN=m2 expired on 2026-01-01", isRejected: true }];
+  const expired = proxyIs({ certificates: concerns });
+  const addresses = [
+    {
+      ip: "192.0.2.100/24",
+      on: "eth0",
+      pool: null,
+      holder: "proxy-2",
+      problems: [],
+      claimants: [],
+      doubted: [],
+      able: [],
+      rivals: [],
+    },
+  ];
+  const tls = [{ section: "data" as const, files: FILES, trouble: null, concerns, openKey: null }];
+  const lines = diagnose({ ...expired, tls, status: { ...expired.status, addresses } });
+  expect(lines.map(({ mend }) => mend)).toContainEqual(expect.stringContaining("or first on that of proxy-2"));
+});

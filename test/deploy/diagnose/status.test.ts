@@ -265,6 +265,15 @@ describe("status", () => {
     expect(await status(file)).toMatchObject({ code, out: expect.stringMatching(/proxy-2 +up/) });
   });
 
+  test("ends with 69 if hosts reject the expired certificate of the holder of an address", async () => {
+    const addresses = [{ ip: "192.0.2.100/24", on: "eth0", pool: null, holder: "proxy-1", problem: null }];
+    const certificates = [{ reason: "tls.data.cert: the certificate of CN=m expired on 2026-01-01", isRejected: true }];
+    const proxies = [{ id: "proxy-1", certificates }];
+    const file = configOf([await proxy({}, { self: "proxy-1", addresses, proxies })], [1, 2]);
+    writeFileSync(file, "tls: { data: { cert: m.crt, key: m.key, ca: ca.crt } }\n", { flag: "a" });
+    expect(await status(file)).toMatchObject({ code: 69, err: expect.stringContaining("its certificate has expired") });
+  });
+
   test("takes no proxy for another one, where admin addresses of several machines are on loopback", async () => {
     const first = (): Promise<number> => listener({ "/api/v1/status": { ...view(), self: "proxy-1" } });
     const { out } = await status(configOf([await first(), await first()], [1, 2]));

@@ -1,4 +1,5 @@
 /** Checks the certificates of this machine, and whether the nodes and this machine accept those of each other. Pure. */
+import { hasExpired } from "../../../../shared/wire/eligibility.ts";
 import { authorityCure } from "../../../../shared/tls/tls-concerns.ts";
 import { respondingHosts, type DoctorFacts, type TlsFacts } from "./facts.ts";
 import {
@@ -44,7 +45,9 @@ function ownFindings(
   const mendOf = (concern: string): string => {
     const [cure, isOver] = [authorityCure(concern) ?? renew, concern.includes("expired on")];
     if (NOT_YET.test(concern) || (isOver && hasJumped)) return `${setClockOf("this machine")}. If it is right, ${cure}`;
-    return isOver ? `${cure}. If today is not ${today}, set the clock of this machine instead` : cure;
+    return isOver
+      ? `${cure}${section === "data" ? orderOfRenewal(status) : ""}. If today is not ${today}, set the clock of this machine instead`
+      : cure;
   };
   return [
     ...concerns.map(({ reason: concern, isRejected }) =>
@@ -52,6 +55,14 @@ function ownFindings(
     ),
     ...(openKey === null ? [] : [warning(SUBJECT, `other users can read ${openKey}`, `chmod 600 ${openKey}`)]),
   ];
+}
+
+/** Pools move to the first machine with a valid certificate, and addresses follow only seconds later. */
+function orderOfRenewal({ addresses, proxies }: DoctorFacts["status"]): string {
+  const holders = proxies.filter((proxy) => hasExpired(proxy) && addresses.some(({ holder }) => holder === proxy.id));
+  return holders.length === 0
+    ? ""
+    : `. Do that on all machines at once, or first on that of ${holders.map(({ id }) => id).join(" and ")}: otherwise requests to floating addresses fail for some seconds`;
 }
 
 /** From OpenSSL, Node.js and `tlsConcerns`. */
