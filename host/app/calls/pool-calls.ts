@@ -17,6 +17,8 @@ export interface Slip {
   readonly failure: { readonly error: unknown } | null;
   /** The call has its `await`, but nobody handles the failure of the function around it. */
   readonly isAwaited?: boolean;
+  /** The step of a job that has made the call. */
+  readonly step?: symbol | undefined;
 }
 
 interface Running {
@@ -24,6 +26,7 @@ interface Running {
   trace: CallTrace | null;
   /** Whether the application named the request, so that the call cannot be one of a task that goes on for ever. */
   readonly isOwn: boolean;
+  readonly step: Slip["step"];
 }
 
 export interface CallOptions {
@@ -53,6 +56,7 @@ const MAX_UNUSED = 100;
 const MAX_ROUNDS = 100;
 
 const storage = new AsyncLocalStorage<PoolCalls>();
+const steps = new AsyncLocalStorage<symbol>();
 
 export class PoolCalls {
   /** Called when a call has failed, nobody handles that at present, and somebody still waits for the calls. */
@@ -87,7 +91,7 @@ export class PoolCalls {
   static readonly #presentOwner = (): FailureOwner | undefined => {
     const calls = storage.getStore();
     if (calls?.forgives !== true) return undefined;
-    return calls.#ownerOf({ call: OWN_CODE, trace: null, isOwn: false }, null);
+    return calls.#ownerOf({ call: OWN_CODE, trace: null, isOwn: false, step: steps.getStore() }, null);
   };
 
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
@@ -143,7 +147,7 @@ export class PoolCalls {
   ): Promise<Value> {
     if (!this.#hasBegun) this.#options.onFirst?.();
     this.#hasBegun = true;
-    const running: Running = { call, trace, isOwn };
+    const running: Running = { call, trace, isOwn, step: steps.getStore() };
     const checked = this.#slips.size === 0 ? run : (): Promise<Value> => this.#unlessSlipped(running, run);
     const result = this.#run(running, checked, () => promise);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
@@ -166,9 +170,29 @@ export class PoolCalls {
   }
 
   /** Like `over`, but only for reads and writes: a job may call `complete` inside a step. */
-  async statementsOver(): Promise<void> {
+  statementsOver(): Promise<void> {
+    return this.#ended(isStatement);
+  }
+
+  /**
+   * Runs the work of a step, and waits for its calls: the next attempt skips a step that has succeeded, so nobody would
+   * repeat them. @throws the first failure of this step that nobody handles
+   */
+  async wholeStep<Result>(work: () => Result | Promise<Result>): Promise<Result> {
+    const step = Symbol("step");
+    const result = await steps.run(step, work);
+    // Node.js says in the next turn whether a helper has failed.
+    await nextTurn();
+    // An inner step that was awaited and still runs has lost a race, and may hang.
+    await this.#ended((call) => call.step === step && (isStatement(call) || this.#unused.has(call)));
+    const failure = [...this.#slips.values()].find((slip) => slip.step === step)?.failure;
+    if (failure) throw failure.error;
+    return result;
+  }
+
+  async #ended(counts: (call: Running) => boolean): Promise<void> {
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
-      const left = [...this.#running].filter(({ call }) => call.startsWith("pool."));
+      const left = [...this.#running].filter(counts);
       if (left.length === 0 && this.#fresh === 0) return;
       while (left.some((call) => this.#running.has(call))) await this.#nextEnd();
       await nextTurn();
@@ -226,10 +250,16 @@ export class PoolCalls {
     }
   }
 
-  #ownerOf({ call, trace }: Running, own: Promise<unknown> | null): FailureOwner {
+  #ownerOf({ call, trace, step }: Running, own: Promise<unknown> | null): FailureOwner {
     return {
       unhandled: (promise, error) => {
-        const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error }, isAwaited: promise !== own };
+        const slip: Slip = {
+          call,
+          step,
+          place: placeOfCall(trace, error),
+          failure: { error },
+          isAwaited: promise !== own,
+        };
         if (this.#options.isOver()) return this.#options.tell(slip);
         this.#slips.set(promise, slip);
         if (this.#slips.size === 1) this.onUnhandled();
@@ -249,6 +279,8 @@ export class PoolCalls {
     return promise;
   }
 }
+
+const isStatement = ({ call }: Running): boolean => call.startsWith("pool.");
 
 const slipOf = ({ call, trace }: Running): Slip => ({ call, place: placeOfCall(trace, null), failure: null });
 

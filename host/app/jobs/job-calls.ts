@@ -49,6 +49,11 @@ export class JobCalls {
     return this.#calls.enter(run);
   }
 
+  /** Runs the work of a step, which fails if one of its calls without `await` does. */
+  wholeStep<Result>(work: () => Result | Promise<Result>): Promise<Result> {
+    return this.#calls.wholeStep(work);
+  }
+
   /** Waits for the reads and writes under way. @throws the first failure that nobody has handled so far */
   async refuseAfterSlip(): Promise<void> {
     if (!this.#calls.isQuiet) await this.#calls.statementsOver();

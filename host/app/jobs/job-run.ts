@@ -245,7 +245,7 @@ export class JobRun {
     if (known === undefined || this.#over !== null)
       throw this.#wrong(`step ${title} was called, but ${this.#over ?? (this.#end === null ? LOST : COMPLETED)}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
-    const result = (await work()) ?? null;
+    const result = (await this.calls.wholeStep(work)) ?? null;
     // The end of the job has removed its steps, and no attempt follows that could need the result.
     if (this.#end !== null) return (await this.#end.then(() => result)) as Result;
     const text = this.#textOf(title, result);

@@ -36,6 +36,16 @@ test.each(["complete", "step"])(
   },
 );
 
+test.each(["write", "write after a read", "helper", "step"])(
+  "a step runs again if its %s without await has failed, and the step beside it does not",
+  async (data) => {
+    await add("slipping", { data });
+    await ended();
+    expect(await jobs()).toMatchObject([{ state: "done", token: 2 }]);
+    expect(JSON.stringify(await effects()).match(/beside|saved/g)).toEqual(["beside", "saved"]);
+  },
+);
+
 test("a job that catches the failure of a step later is done in its first attempt", async () => {
   await add("postponing");
   await ended();

@@ -167,6 +167,26 @@ export default runJobs({
       await complete(effect(id));
     },
   },
+  /** Forgets an `await` inside a step, beside a correct one. That call fails in the first attempt. */
+  slipping: {
+    run: async ({ token, data, pool, step }) => {
+      const save = (): Promise<unknown> => pool.write(null, token === 1 ? "delete from nowhere" : effect("saved"));
+      const slips: Record<string, () => Promise<unknown>> = {
+        write: save,
+        "write after a read": () => pool.read("local", "select 1").then(save),
+        helper: () => (token === 1 ? Promise.reject(new Error("nowhere")) : save()),
+        step: () => step("inner", save),
+      };
+      const written = Promise.withResolvers<unknown>();
+      const slipped = Promise.withResolvers<void>();
+      const beside = step("beside", async () => {
+        written.resolve(await pool.write(null, effect("beside")));
+        await slipped.promise;
+      });
+      await Promise.race([written.promise, beside]);
+      await Promise.all([beside, step("save", () => void slips[String(data)]?.()).finally(slipped.resolve)]);
+    },
+  },
   /** Awaits a failed step only after others. */
   postponing: {
     run: async ({ id, step, complete }) => {
