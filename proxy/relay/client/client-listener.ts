@@ -73,6 +73,7 @@ export class ClientListener {
   readonly #maxConnections: number;
   /** Floating addresses that another proxy has by now, with what ends their connections. */
   readonly #released = new Map<string, readonly Cancel[]>();
+  #abandoned: readonly string[] = [];
   #sweep: Cancel | null = null;
   #stops = false;
 
@@ -82,7 +83,8 @@ export class ClientListener {
     this.#announced = new AnnouncedClients(clock);
     this.#maxConnections = maxConnectionsOf(options.openFiles ?? Number.POSITIVE_INFINITY);
     this.#server = new ConnectionServer(this.#maxConnections, (socket, accept) => {
-      if (isTrusted(socket.remoteAddress)) this.#announced.read(socket, accept);
+      if (this.#abandoned.some((address) => isTo(socket, address))) socket.resetAndDestroy();
+      else if (isTrusted(socket.remoteAddress)) this.#announced.read(socket, accept);
       else accept();
     });
     this.#server.on("connection", (socket: Socket) => this.#accept(socket, false));
@@ -166,8 +168,9 @@ export class ClientListener {
     }
   }
 
-  /** Resets the connections to these addresses, so that their clients ask the next holder and do not wait here. */
+  /** Resets the connections to these addresses, and new ones until the next call, so that their clients do not wait here. */
   reset(addresses: readonly string[]): void {
+    this.#abandoned = addresses;
     for (const [socket] of addresses.flatMap((address) => this.#connectionsTo(address)))
       // Node.js cannot reset a socket while it shuts down.
       if (!socket.writableEnded) socket.resetAndDestroy();
@@ -178,7 +181,7 @@ export class ClientListener {
   }
 
   #connectionsTo(address: string): readonly OpenConnection[] {
-    return [...this.#connections].filter(([socket]) => plainAddress(socket.localAddress ?? "") === address);
+    return [...this.#connections].filter(([socket]) => isTo(socket, address));
   }
 
   /** This machine has nothing left for a connection to a host. */
@@ -229,6 +232,8 @@ export class ClientListener {
     });
   }
 }
+
+const isTo = (socket: Socket, address: string): boolean => plainAddress(socket.localAddress ?? "") === address;
 
 function maxConnectionsOf(openFiles: number): number {
   const affordable = Math.floor((openFiles - RESERVED_FILES) / FILES_PER_CLIENT);

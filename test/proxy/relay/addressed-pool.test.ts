@@ -68,3 +68,13 @@ it("an idle connection to an address that another proxy has taken over is closed
   await once(idle.resume(), "end");
   idle.destroy();
 });
+
+it("a proxy that is cut off resets new connections to its address, until it is back", async () => {
+  await start("127.0.0.2/8");
+  const ask = (): Promise<unknown> =>
+    once(get({ host: "127.0.0.1", port: plane.address.port, agent: false }), "response");
+  plane.plane.configure({ ...plane.settings, abandoned: ["127.0.0.1"] });
+  await expect(ask()).rejects.toMatchObject({ code: "ECONNRESET" });
+  plane.plane.configure({ ...plane.settings, abandoned: [] });
+  await expect(ask()).resolves.toHaveLength(1);
+});
