@@ -259,7 +259,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     const { handler } = route;
     route.handler = function (request, reply) {
       const scope = pool.scopeOf(request);
-      if (scope !== null) scope.isHandled = true;
+      if (scope !== null) scope.headersOfHooks = reply.getHeaders();
       return handler.call(this, request, reply);
     };
   });
@@ -341,8 +341,7 @@ function leavesBody(raw: IncomingMessage): boolean {
 /** Replaces the application's answer, because what it reports did not happen. */
 function override(reply: FastifyReply, payload: unknown, failure: HotspareError): string {
   discard(payload);
-  for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
-  withdrawSuccess(reply);
+  withdrawSuccess(reply, {});
   reply.code(failure.status).type(PROBLEM_TYPE);
   return JSON.stringify(problemOf(failure));
 }

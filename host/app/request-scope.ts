@@ -32,8 +32,8 @@ export class RequestScope {
   hasThrown = false;
   /** Whether that failure is one of a call that was not awaited, which the log has already. */
   hasSlipped = false;
-  /** Whether the handler has begun, after all hooks. */
-  isHandled = false;
+  /** The headers of the answer when the handler began; `null`: it has not begun. */
+  headersOfHooks: object | null = null;
   setback: WritingRequest["setback"] = null;
   readonly #request: FastifyRequest;
   readonly #reply: FastifyReply;
@@ -144,7 +144,7 @@ export class RequestScope {
    * log an error that comes after it.
    */
   skipHandler(): () => void {
-    if (!this.isHandled) Object.defineProperty(this.#reply, "sent", { value: true, configurable: true });
+    if (this.headersOfHooks === null) Object.defineProperty(this.#reply, "sent", { value: true, configurable: true });
     return () => void Reflect.deleteProperty(this.#reply, "sent");
   }
 

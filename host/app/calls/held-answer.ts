@@ -12,6 +12,7 @@ interface HeldScope {
   readonly calls: PoolCalls;
   /** Whether the handler has failed. */
   readonly hasThrown: boolean;
+  readonly headersOfHooks: object | null;
   hasSlipped: boolean;
   skipHandler(): () => void;
 }
@@ -51,16 +52,21 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
     if (!slip?.failure || own.isError) return send(null);
     discard(payload);
     scope.hasSlipped = true;
-    withdrawSuccess(reply);
+    withdrawSuccess(reply, scope.headersOfHooks);
     return send(errorOf(slip.failure.error));
   });
 }
 
-const OF_SUCCESS = ["location", "authorization", "cache-control", "etag", "content-disposition"];
+const OF_SUCCESS = new Set(["location", "authorization", "cache-control", "etag", "content-disposition"]);
 
-/** Takes back the headers of a success that did not happen. A sign-up with a taken name must not log its client in. */
-export function withdrawSuccess(reply: FastifyReply): void {
-  for (const name of OF_SUCCESS) reply.removeHeader(name);
+/**
+ * Takes back status and headers of a success that did not happen. A sign-up with a taken name must not log its client in.
+ * `kept`: the headers that may stay, such as those for CORS; `null`: all that do not belong to a success by their name.
+ */
+export function withdrawSuccess(reply: FastifyReply, kept: object | null): void {
+  for (const name of Object.keys(reply.getHeaders()))
+    if (OF_SUCCESS.has(name) || (kept !== null && !(name in kept))) reply.removeHeader(name);
+  reply.code(500);
   const { raw } = reply;
   const writeHead = raw.writeHead.bind(raw);
   // Plugins add the cookies of the handler in their own hooks, which run later.
@@ -79,7 +85,7 @@ export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: C
     const slip = isHeld(reply) || reply.raw.headersSent ? null : scope.calls.takeSlip();
     if (!slip?.failure) return;
     scope.hasSlipped = true;
-    withdrawSuccess(reply);
+    withdrawSuccess(reply, scope.headersOfHooks);
     reply.send(errorOf(slip.failure.error));
   });
   reply.raw.once("close", cancel);

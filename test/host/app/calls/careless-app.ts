@@ -77,6 +77,14 @@ export default (async (app, { pool }) => {
     void pool.write(request, bad);
     return reply.redirect("/me");
   });
+  app.post("/token", {
+    onRequest: async (_, reply) => void reply.header("access-control-allow-origin", "*"),
+    errorHandler: (_error, _request, reply) => void reply.send("sorry"),
+    handler: (request, reply) => {
+      void pool.write(request, bad);
+      return reply.code(201).header("x-token", "1").send("ok");
+    },
+  });
   app.post("/bad", async (request) => {
     void pool.write(request, bad);
     return "ok";

@@ -77,6 +77,12 @@ it("the error for a write without `await` has neither the cookie nor the redirec
   await until(() => missing().length > 0);
 });
 
+it("an own error handler inherits the headers of hooks, but not status and headers of the success", async () => {
+  const { status, headers } = await fetch(`${address}/token`, { method: "POST" });
+  expect([status, headers.get("x-token"), headers.get("access-control-allow-origin")]).toEqual([500, null, "*"]);
+  await until(() => missing().length > 0);
+});
+
 it.each(["/chat", "/async-chat"])(
   "the host survives a listener that throws at %s, and names its line",
   async (path) => {
