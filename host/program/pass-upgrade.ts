@@ -1,8 +1,12 @@
 import type { IncomingMessage } from "node:http";
 import { connect, Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import type { Clock } from "../../shared/clock.ts";
 import { isReservedHeader } from "../../shared/wire/headers.ts";
 import { connectionError, type RunningProgram } from "./running-program.ts";
+
+/** So long the listener of a killed program may outlive its connections. */
+const LISTENER_MS = 100;
 
 /**
  * Connects a WebSocket with the program. What the program sends waits like an answer. If the program ends, the connection
@@ -12,7 +16,7 @@ export async function passUpgrade(
   running: Promise<RunningProgram> | null,
   request: IncomingMessage,
   client: Duplex,
-  head: Buffer,
+  { head, clock }: { readonly head: Buffer; readonly clock: Clock },
 ): Promise<void> {
   const program = await running?.catch(() => null);
   if (!program) return void client.destroy();
@@ -32,9 +36,11 @@ export async function passUpgrade(
       await program.gate.flushed();
       client.write(piece as Buffer);
     }
-  } catch {
-    // The connection broke, or nothing that the program writes counts any more. It may still listen for a moment.
-    isOver = true;
+  } catch (error) {
+    // Any other error means that nothing that the program writes counts any more.
+    isOver = error !== upstream.errored;
+    // The program has dropped the connection with unread bytes, or it dies.
+    if (!isOver) await new Promise<void>((resolve) => void clock.after(LISTENER_MS, resolve));
   }
   upstream.destroy();
   if (client instanceof Socket && (isOver || (await connectionError(program.port)) !== null)) client.resetAndDestroy();

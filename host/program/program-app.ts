@@ -79,7 +79,7 @@ export function programApp(options: ProgramAppOptions): ProgramApp {
       app.server.on(
         "upgrade",
         (request: IncomingMessage, client: Duplex, head: Buffer) =>
-          void passUpgrade(options.runner()?.running ?? null, request, client, head),
+          void passUpgrade(options.runner()?.running ?? null, request, client, { head, clock: options.clock }),
       );
     },
     send: async (request, key) => {

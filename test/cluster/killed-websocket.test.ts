@@ -29,3 +29,27 @@ test("an idle WebSocket ends with 1012 each time that its host is killed", async
     nodes.start(primary);
   }
 });
+
+const DROPPING = SERVER.replace(
+  "}).listen",
+  `socket.once("data", () => setTimeout(() => socket.destroy(), 20, socket.pause())) }).listen`,
+);
+const APP = join(import.meta.dirname, "../host/app/calls/careless-app.ts");
+
+test.each([
+  ["a server", `run: "exec node $HOTSPARE_FOLDER/server.cjs", data: ./empty`],
+  ["an application", `app: ${JSON.stringify(APP)}`],
+])("a WebSocket ends with 1006 if %s drops it while the client sends", async (_, program) => {
+  const nodes = await Nodes.make({ hosts: 1, proxies: 1, extra: `pools: [{ id: main, ${program} }]` });
+  onTestFinished(() => nodes.end());
+  mkdirSync(join(nodes.folder, "empty"));
+  writeFileSync(join(nodes.folder, "server.cjs"), DROPPING);
+  nodes.startAll();
+  await nodes.served();
+  for (let drops = 0; drops < KILLS; drops += 1) {
+    const socket = new WebSocket(new URL("/dropping-chat", nodes.url()));
+    await once(socket, "open");
+    for (let count = 0; count < 100; count += 1) socket.send("x".repeat(10_000));
+    expect((await once(socket, "close"))[0]).toHaveProperty("code", 1006);
+  }
+});

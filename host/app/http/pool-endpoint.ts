@@ -4,6 +4,7 @@ import type { Duplex } from "node:stream";
 import type { Clock } from "../../../shared/clock.ts";
 import { deadline } from "../../../shared/deadline.ts";
 import type { AppServer } from "../app-server.ts";
+import { dropNow } from "./lingering-close.ts";
 
 export class PoolEndpoint {
   readonly #server: AppServer;
@@ -42,7 +43,7 @@ export class PoolEndpoint {
 
   /** Aborts the current requests. */
   abort(): void {
-    for (const [socket, count] of this.#requests) if (count > 0) socket.destroy();
+    for (const [socket, count] of this.#requests) if (count > 0) dropNow(socket);
   }
 
   /**

@@ -15,6 +15,7 @@ import { OUTCOME_HEADER, POOL_HEADER, type Outcome } from "../../../shared/wire/
 import { problemOf, PROBLEM_TYPE } from "../../../shared/wire/problem.ts";
 import type { AppServer } from "../app-server.ts";
 import { rejectClient, TOO_SLOW } from "./http-rejection.ts";
+import { lingeringDrop } from "./lingering-close.ts";
 import { PoolEndpoint } from "./pool-endpoint.ts";
 import { TransferTimeout } from "./transfer-timeout.ts";
 import { createServer } from "../../../shared/net/node-http.ts";
@@ -136,6 +137,7 @@ export class PoolRouter {
     const found = this.#find(request);
     if (typeof found === "string") return void socket.destroy();
     this.#trackSocket(found, socket);
+    lingeringDrop(socket, this.#clock);
     found.upgrade(request, socket, head);
   }
 

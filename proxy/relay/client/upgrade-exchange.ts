@@ -184,6 +184,8 @@ export class UpgradeExchange implements ManagedConnection, ParkedRequest, InFlig
     if (this.#upstream === null || this.#route === null || this.#leaves || this.#boundary.isClosed)
       return this.#leave(upstream);
     upstream.unpipe(socket);
+    // More bytes would cause a reset, which means that the application has died.
+    socket.unpipe(upstream).resume();
     const { clock, addressOf, upgrades } = this.#relay.context;
     let cancel = deadline(clock, FRAME_MS, () => this.#leave(upstream));
     const stop = upgrades.ask(addressOf(this.#route.host), (listens) => {

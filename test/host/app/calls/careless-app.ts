@@ -65,6 +65,7 @@ export default (async (app, { pool }) => {
     chat.get("/chat", { websocket: true }, (socket) => {
       socket.on("message", (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
     });
+    chat.get("/dropping-chat", { websocket: true }, (socket) => void socket.on("message", () => socket.terminate()));
     chat.get("/async-chat", { websocket: true }, (socket) => {
       socket.on("message", async (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
     });
