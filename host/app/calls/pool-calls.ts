@@ -17,16 +17,18 @@ export interface Slip {
   readonly failure: { readonly error: unknown } | null;
   /** The call has its `await`, but nobody handles the failure of the function around it. */
   readonly isAwaited?: boolean;
-  /** The step of a job that has made the call. */
-  readonly step?: symbol | undefined;
 }
+
+/** Errors of one step of a job that nobody handles, by their promise. A step may outlast its attempt, and so they do. */
+type StepErrors = Map<Promise<unknown>, unknown>;
 
 interface Running {
   readonly call: string;
   trace: CallTrace | null;
   /** Whether the application named the request, so that the call cannot be one of a task that goes on for ever. */
   readonly isOwn: boolean;
-  readonly step: Slip["step"];
+  /** Of the step that has made the call. */
+  readonly step: StepErrors | undefined;
 }
 
 export interface CallOptions {
@@ -56,7 +58,7 @@ const MAX_UNUSED = 100;
 const MAX_ROUNDS = 100;
 
 const storage = new AsyncLocalStorage<PoolCalls>();
-const steps = new AsyncLocalStorage<symbol>();
+const steps = new AsyncLocalStorage<StepErrors>();
 
 export class PoolCalls {
   /** Called when a call has failed, nobody handles that at present, and somebody still waits for the calls. */
@@ -179,14 +181,13 @@ export class PoolCalls {
    * repeat them. @throws the first failure of this step that nobody handles
    */
   async wholeStep<Result>(work: () => Result | Promise<Result>): Promise<Result> {
-    const step = Symbol("step");
+    const step: StepErrors = new Map();
     const result = await steps.run(step, work);
     // Node.js says in the next turn whether a helper has failed.
     await nextTurn();
     // An inner step that was awaited and still runs has lost a race, and may hang.
     await this.#ended((call) => call.step === step && (isStatement(call) || this.#unused.has(call)));
-    const failure = [...this.#slips.values()].find((slip) => slip.step === step)?.failure;
-    if (failure) throw failure.error;
+    if (step.size > 0) throw step.values().next().value;
     return result;
   }
 
@@ -253,18 +254,16 @@ export class PoolCalls {
   #ownerOf({ call, trace, step }: Running, own: Promise<unknown> | null): FailureOwner {
     return {
       unhandled: (promise, error) => {
-        const slip: Slip = {
-          call,
-          step,
-          place: placeOfCall(trace, error),
-          failure: { error },
-          isAwaited: promise !== own,
-        };
+        const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error }, isAwaited: promise !== own };
+        step?.set(promise, error);
         if (this.#options.isOver()) return this.#options.tell(slip);
         this.#slips.set(promise, slip);
         if (this.#slips.size === 1) this.onUnhandled();
       },
-      handled: (promise) => void this.#slips.delete(promise),
+      handled: (promise) => {
+        step?.delete(promise);
+        this.#slips.delete(promise);
+      },
     };
   }
 

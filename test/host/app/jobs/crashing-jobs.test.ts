@@ -46,6 +46,13 @@ test.each(["write", "write after a read", "helper", "step"])(
   },
 );
 
+test("a step runs again if its write without await fails after the attempt has failed", async () => {
+  await add("outlasting");
+  await ended();
+  expect(await jobs()).toMatchObject([{ state: "done", token: 2 }]);
+  expect(await effects()).toHaveLength(1);
+});
+
 test("a job that catches the failure of a step later is done in its first attempt", async () => {
   await add("postponing");
   await ended();

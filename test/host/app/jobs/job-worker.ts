@@ -187,6 +187,19 @@ export default runJobs({
       await Promise.all([beside, step("save", () => void slips[String(data)]?.()).finally(slipped.resolve)]);
     },
   },
+  /** The write without `await` fails when the step beside it has failed the attempt. */
+  outlasting: {
+    run: async ({ token, pool, step }) => {
+      const began = Promise.withResolvers<void>();
+      const first = step("first", () => token > 1 || began.promise.then(() => Promise.reject(new Error("no mail"))));
+      const save = async (): Promise<void> => {
+        began.resolve();
+        await Promise.allSettled([first]);
+        void pool.write(null, token === 1 ? "delete from nowhere" : effect("saved"));
+      };
+      await Promise.all([first, step("save", save)]);
+    },
+  },
   /** Awaits a failed step only after others. */
   postponing: {
     run: async ({ id, step, complete }) => {
