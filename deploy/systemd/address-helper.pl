@@ -19,6 +19,7 @@
 # The answer is <number>+ <ip> <state>;... with the states free, held, shared:<own address of this machine>, checking,
 # taken, absent, down, owned and failed, some with a detail behind a colon. Behind free and checking this is the last problem,
 # behind held another machine that uses the address, too. The helper of version 0.1.0 sends no plus.
+# Two more items list the addresses on whose interface this helper hears another one, or none: greeted <ip>,...;ungreeted <ip>,...
 use strict;
 use warnings;
 use Errno qw(EEXIST EINTR EPERM);
@@ -40,12 +41,15 @@ use constant {
     HANDOVER      => 5,       # seconds within which the next holder announces an address that is shared
     FIRST_GAP     => 0.02,    # between two announcements; doubles up to LAST_GAP
     LAST_GAP      => 10,
+    GREETING      => 0.5,     # between two greetings to the other helpers
+    GREETED       => 1.7,     # seconds for which one counts
     MAX_LINE      => 16384,
     MAX_ADDRESSES => 64,
     AF_NETLINK    => 16,
     AF_PACKET     => 17,
     ETH_ARP       => 0x0806,
     ETH_IPV6      => 0x86dd,
+    ETH_GREETING  => 0x88b5,  # IEEE 802 leaves it to local use
 };
 # From linux/rtnetlink.h, linux/if_addr.h and linux/sockios.h.
 use constant { NEWADDR => 20, DELADDR => 21, GETADDR => 22, REQUEST_ACK => 5, REPLACE => 0x100, DUMP => 0x300, CREATE_NEW => 0x600 };
@@ -72,6 +76,7 @@ socket(my $control, AF_INET, SOCK_DGRAM, 0) or die "no socket: $!\n";
 socket(my $kernel, AF_NETLINK, SOCK_RAW, 0) or die "no netlink socket: $!\n";
 # Without a protocol it receives nothing.
 socket(my $wire, AF_PACKET, SOCK_RAW, 0) or die "no raw socket, which needs CAP_NET_RAW: $!\n";
+socket(my $greetings, AF_PACKET, SOCK_DGRAM, unpack 'S', pack 'n', ETH_GREETING) or die "no socket: $!\n";
 die "$path is already in use by another address helper. Stop that one first\n" if is_used();
 unlink $path if -S $path;
 umask 0117;
@@ -110,9 +115,10 @@ sub serve {
     }
     my $wait = $due - now();
     my $ready = '';
-    vec($ready, fileno $_, 1) = 1 for grep { defined } $listener, $proxy, $guest, map { $_->{ear} } values %known;
+    vec($ready, fileno $_, 1) = 1 for grep { defined } $listener, $proxy, $guest, $greetings, map { $_->{ear} } values %known;
     my $found = select($ready, undef, undef, $wait > 0 ? $wait : 0);
     return if $found < 0;
+    hear_greetings() if vec($ready, fileno $greetings, 1);
     if (vec($ready, fileno $listener, 1)) { welcome() }
     elsif (defined $guest && vec($ready, fileno $guest, 1)) { admit() }
     elsif (defined $proxy && vec($ready, fileno $proxy, 1)) { hear() }
@@ -165,6 +171,9 @@ sub newest_line {
 sub answer {
     my ($number) = @_;
     my $answer = join ';', map { "$_ " . state_of($known{$_}) } sort keys %known;
+    my %lists;
+    push @{ $lists{ is_greeted($known{$_}) ? 'greeted' : 'ungreeted' } }, $_ for grep { !defined fault($known{$_}) } sort keys %known;
+    $answer .= ";$_ " . join ',', @{ $lists{$_} } for sort keys %lists;
     syswrite $proxy, "$number+ $answer\n" if defined $proxy;
 }
 
@@ -268,6 +277,7 @@ sub drop {
 sub work {
     my ($address) = @_;
     my $now = now();
+    greet($address) if ($address->{greeting} // $now) <= $now;
     if (defined $address->{checking} && $address->{checking} <= $now) {
         if ($address->{checks}++ < CHECKS) { ask($address); $address->{checking} = $now + CHECK_GAP }
         else { delete @$address{qw(checking ear)}; hold($address) }
@@ -275,6 +285,11 @@ sub work {
     return unless $address->{held};
     if ($address->{renewal} <= $now) {
         $address->{renewal} = $now + RENEWAL;
+        # The routes to the clients have gone with the machine's own address, as at the end of a DHCP lease.
+        if ($address->{is_guest} && !grep { is_around($address, $_) } addresses_beside($address)) {
+            drop($address);
+            return fail_with($address, "failed:$address->{on} has lost its own address in this network");
+        }
         my $error = change(NEWADDR, REPLACE | 0x400, $address);
         return lose($address, $error) if $error;
     }
@@ -291,7 +306,8 @@ sub hold {
     # In a network that the machine is in anyway it is a single address. With another netmask than the machine's it would
     # change the machine's own routes, and connections of the machine would begin at it.
     my $single = 8 * length $address->{bytes};
-    $address->{length} = (grep { is_own($_) && is_around($address, $_) } addresses_beside($address)) ? $single : $address->{prefix};
+    $address->{is_guest} = grep { is_own($_) && is_around($address, $_) } addresses_beside($address);
+    $address->{length} = $address->{is_guest} ? $single : $address->{prefix};
     keep_others($address) if $address->{length} != $single;
     my $error = change(NEWADDR, CREATE_NEW, $address);
     if ($error == EEXIST) {
@@ -580,6 +596,29 @@ sub listen_to {
     }
     delete @$address{qw(checking ear)};
     fail_with($address, "taken:$name");
+}
+
+# A link can be up and lead nowhere. The proxies find that out by comparing what their helpers hear.
+sub greet {
+    my ($address) = @_;
+    $address->{greeting} = now() + GREETING;
+    return if defined fault($address);
+    my $frame = "\xff" x 6 . $address->{mac} . pack('n', ETH_GREETING) . greeting_of($address);
+    send $wire, $frame, MSG_DONTWAIT, link_address($address, ETH_GREETING);
+}
+
+sub greeting_of { my ($address) = @_; return pack 'a8 a38', 'hotspare', $address->{bytes} }
+
+sub is_greeted { my ($address) = @_; return defined $address->{greeted} && now() - $address->{greeted} < GREETED }
+
+sub hear_greetings {
+    for (1 .. MAX_ADDRESSES) {
+        my $from = recv($greetings, my $text, 46, MSG_DONTWAIT) // return;
+        my ($index, $sender) = unpack 'x4 l x4 a6', $from;
+        for my $address (grep { ($_->{index} // 0) == $index && $_->{mac} ne $sender } values %known) {
+            $address->{greeted} = now() if $text eq greeting_of($address);
+        }
+    }
 }
 
 sub link_address {

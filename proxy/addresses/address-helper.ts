@@ -78,6 +78,11 @@ export class AddressHelper {
     return this.#isOld && this.states() !== null;
   }
 
+  /** Returns the addresses on whose interface the helper hears another one, or none. An older helper names neither. */
+  addresses(kind: "greeted" | "ungreeted"): readonly string[] {
+    return this.states()?.get(kind)?.split(",") ?? [];
+  }
+
   tell(wanted: readonly WantedAddress[]): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#silentMs += Math.min(MAX_GAP_MS, nowMs - this.#countedMs);

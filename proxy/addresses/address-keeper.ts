@@ -27,7 +27,14 @@ import {
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
 import { leaveLimitMs, nameSuccessors } from "../core/addresses/name-successors.ts";
-import { holdersOf, isCutOff, reportOf, stepHolders, type HolderEvent } from "../core/addresses/step-holders.ts";
+import {
+  holdersOf,
+  isCutOff,
+  membersOf,
+  reportOf,
+  stepHolders,
+  type HolderEvent,
+} from "../core/addresses/step-holders.ts";
 import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers, type AddressMoversOptions } from "./address-movers.ts";
@@ -290,10 +297,13 @@ export class AddressKeeper {
       leaving: this.#departure === "leaving" || !accepts,
       shares: this.#shares,
       able: this.#ips.filter((ip) => isUsable(states?.get(ip))),
+      greeted: this.#movers?.greeted ?? [],
     };
   }
 
   #tellOwn(): void {
+    const members = membersOf(this.#state, this.#options.clock.monotonicMs(), this.#rules);
+    this.#movers?.compareWith(members.filter(({ id }) => id !== this.#options.self));
     this.#tell({ type: "own", fitness: this.#fitness(), ...this.#options.service() });
   }
 

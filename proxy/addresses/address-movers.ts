@@ -1,7 +1,9 @@
 /** Gives this machine floating addresses: those on an interface through the address helper, others by their commands. */
 import type { Socket } from "node:net";
 import { bareIp } from "../../shared/net/floating-ip.ts";
+import type { Member } from "../core/addresses/choose-holders.ts";
 import { LISTEN_MS } from "../core/addresses/holder-state.ts";
+import { isIsolated, nextSuspicions, type Suspicions } from "../core/addresses/isolation.ts";
 import { rivalOf } from "../status/address-status.ts";
 import { AddressCommands, type AddressCommandsOptions } from "./address-commands.ts";
 import { AddressHelper, type WantedAddress } from "./address-helper.ts";
@@ -23,6 +25,7 @@ export class AddressMovers {
   #helped: readonly WantedAddress[] = [];
   readonly #inherited: Set<string>;
   readonly #beganMs: number;
+  #suspicions: Suspicions = new Map();
 
   constructor(options: AddressMoversOptions) {
     this.#options = options;
@@ -34,7 +37,18 @@ export class AddressMovers {
   /** Returns the state of each address, in the words of the helper; `silent`: the helper does not answer. */
   states(): ReadonlyMap<string, string> {
     const told = this.#helper?.states() ?? new Map(this.#helped.map(({ ip }) => [bareIp(ip), "silent"]));
-    return new Map([...told, ...this.#commands.states()]);
+    const isolated = this.#isolated.map((address) => [address, "isolated"] as const);
+    return new Map([...told, ...isolated, ...this.#commands.states()]);
+  }
+
+  get greeted(): readonly string[] {
+    return this.#helper?.addresses("greeted") ?? [];
+  }
+
+  /** Finds out from the other living proxies whether this machine is isolated. */
+  compareWith(others: readonly Member[]): void {
+    const ungreeted = this.#helper?.addresses("ungreeted") ?? [];
+    this.#suspicions = nextSuspicions(this.#suspicions, ungreeted, others, this.#options.clock.monotonicMs());
   }
 
   get hasOldHelper(): boolean {
@@ -46,7 +60,7 @@ export class AddressMovers {
     this.#helped = helped;
     if (helped.length > 0) {
       this.#helper ??= new AddressHelper(this.#options);
-      this.#helper.tell(helped.map((one) => this.#withInherited(one)));
+      this.#helper.tell(helped.map((one) => this.#withIsolated(this.#withInherited(one))));
     } else {
       this.#helper?.close();
       this.#helper = null;
@@ -63,6 +77,18 @@ export class AddressMovers {
   close(isReplaced = false): void {
     this.#helper?.close(this.#helped.filter(({ mode }) => isReplaced && mode === "share"));
     this.#commands.close();
+  }
+
+  get #isolated(): readonly string[] {
+    const nowMs = this.#options.clock.monotonicMs();
+    return [...this.#suspicions.keys()].filter((address) => isIsolated(this.#suspicions, address, nowMs));
+  }
+
+  /** Nobody knows on which side the clients are. So an isolated machine keeps what it has, until it hears the next holder. */
+  #withIsolated(wanted: WantedAddress): WantedAddress {
+    const address = bareIp(wanted.ip);
+    const stays = this.#isolated.includes(address) && this.#helper?.states()?.get(address) === "held";
+    return stays && wanted.mode === "watch" ? { ...wanted, mode: "hold" } : wanted;
   }
 
   /** Keeps an address of the last process while this one still listens for other proxies. */

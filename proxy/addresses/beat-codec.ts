@@ -24,16 +24,18 @@ const Beat = Type.Object({
   claims: Type.Array(Type.Object({ address: Type.String(), term: Type.Number() })),
   /** Absent from earlier versions. */
   hardware: Type.Optional(Type.Array(Type.String())),
+  greeted: Type.Optional(Type.Array(Type.String())),
   witnessed: Type.Optional(Type.Array(Type.String())),
   unheard: Type.Optional(Type.Array(Type.String())),
 });
 
 type Sent = Static<typeof Beat>;
-export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware" | "unheard" | "witnessed"> & {
+export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware" | "unheard" | "witnessed" | "greeted"> & {
   readonly shares: readonly Sent["shares"][number][];
   readonly able: readonly string[];
   readonly claims: readonly Sent["claims"][number][];
   readonly hardware?: readonly string[];
+  readonly greeted?: readonly string[];
   readonly witnessed?: readonly string[];
   readonly unheard?: readonly string[];
 };

@@ -26,6 +26,11 @@ const ADVICE: readonly (readonly [reason: RegExp, advice: Advice])[] = [
     ({ on }) => `run ip link set ${on} up on that machine, and check the cable and the port of the switch`,
   ],
   [
+    /^the interface .* hears none/,
+    ({ on }) => `check the switch port, the VLAN and the uplink of ${on} on that machine`,
+  ],
+  [/has lost its own address/, ({ on }) => `give ${on} on that machine its own address again, and check DHCP`],
+  [
     /^it belongs to this machine permanently/,
     ({ ip }) => `remove ${bareIp(ip)} from the network configuration of that machine, so that it can move`,
   ],

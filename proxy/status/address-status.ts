@@ -93,6 +93,8 @@ export function problemOf(states: ReadonlyMap<string, string>, ip: string, on: s
       return `this machine has no interface ${on ?? ""}`;
     case "down":
       return `the interface ${on ?? ""} is not connected`;
+    case "isolated":
+      return `the interface ${on ?? ""} hears none of the other proxies' machines`;
     case "owned":
       return "it belongs to this machine permanently. Remove it from the machine's own configuration";
     case "taken":

@@ -27,8 +27,7 @@ export class Lan {
     process.once("exit", this.#remove);
     try {
       runProgram("ip", ["netns", "add", this.#switch]);
-      this.#ip(this.#switch, "link", "add", "bridge", "type", "bridge", "forward_delay", "0");
-      this.#ip(this.#switch, "link", "set", "bridge", "up");
+      this.#addBridge("bridge");
       for (const id of ids) this.#connect(id);
     } catch (error) {
       this.remove();
@@ -74,6 +73,25 @@ export class Lan {
     this.#ip(this.#switch, "link", "set", "dev", id, "down");
   }
 
+  /** Lets these machines hear only one another, until they are healed. */
+  split(ids: readonly string[]): void {
+    this.#addBridge("part");
+    for (const id of ids) this.#ip(this.#switch, "link", "set", "dev", id, "master", "part");
+  }
+
+  /** From now on these machines reach one another over a second cable, with the same addresses. */
+  addSecondNetwork(ids: readonly string[]): void {
+    this.#addBridge("second");
+    for (const id of ids) {
+      const own = this.namespace(id);
+      this.#ip(own, "link", "add", "eth1", "type", "veth", "peer", "name", `${id}-2`, "netns", this.#switch);
+      this.#ip(this.#switch, "link", "set", "dev", `${id}-2`, "master", "second", "up");
+      this.#ip(own, "addr", "add", this.address(id), "dev", "eth1");
+      this.#ip(own, "link", "set", "eth1", "up");
+      for (const other of ids) if (other !== id) this.#ip(own, "route", "add", this.address(other), "dev", "eth1");
+    }
+  }
+
   heal(id: string): void {
     this.#ip(this.#switch, "link", "set", "dev", id, "master", "bridge");
   }
@@ -97,6 +115,11 @@ export class Lan {
 
   #ip(namespace: string, ...args: readonly string[]): void {
     runProgram("ip", ["-n", namespace, ...args]);
+  }
+
+  #addBridge(name: string): void {
+    this.#ip(this.#switch, "link", "add", "name", name, "type", "bridge", "forward_delay", "0");
+    this.#ip(this.#switch, "link", "set", "dev", name, "up");
   }
 
   #connect(id: string): void {

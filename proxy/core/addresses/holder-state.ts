@@ -52,6 +52,8 @@ export interface HolderFitness {
   readonly shares: readonly SharedAddress[];
   /** Addresses that its machine can have now. */
   readonly able: readonly string[];
+  /** Addresses on whose interface its machine hears that of another proxy. Absent: an older proxy. */
+  readonly greeted?: readonly string[];
 }
 
 /**

@@ -37,6 +37,7 @@ import {
   type Prospect,
   type Writer,
 } from "./holder-state.ts";
+import { isGreetedAgain } from "./isolation.ts";
 import { isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
@@ -89,6 +90,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   const defended = [...claims.keys()].filter((address) => defends(address));
   const isLate = (address: string): boolean =>
     returns ||
+    (event.type === "beat" && isGreetedAgain(awake.peers.get(event.from)?.report, event.report)) ||
     (!isWorse && mayHaveBeenTaken(state, told, rules)) ||
     defended.includes(address) ||
     !state.claims.has(address) ||

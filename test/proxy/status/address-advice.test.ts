@@ -20,6 +20,8 @@ it.each([
   ["a duplicate", "taken:02-00-00-00-00-01", "remove 10.0.0.100 from the machine with that hardware address"],
   ["a system that refuses", "failed:Operation not permitted", "CAP_NET_ADMIN"],
   ["a proxy that is cut off", "alone", "the network between that machine and the other nodes"],
+  ["a link that leads nowhere", "isolated", "the VLAN"],
+  ["a lease that has ended", "failed:eth0 has lost its own address in this network", "DHCP"],
   ["a proxy that has just started", undefined, "again in a few seconds"],
 ])("the status has advice on a floating address for %s", (_, state, advice) =>
   expect(adviceOn(state)).toContain(advice),
