@@ -57,22 +57,23 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
   });
 }
 
-const OF_SUCCESS = new Set(["location", "authorization", "cache-control", "etag", "content-disposition"]);
+const OF_SUCCESS = ["location", "authorization", "cache-control", "etag", "content-disposition"];
 
 /**
  * Takes back status and headers of a success that did not happen. A sign-up with a taken name must not log its client in.
  * `kept`: the headers that may stay, such as those for CORS; `null`: all that do not belong to a success by their name.
  */
 export function withdrawSuccess(reply: FastifyReply, kept: object | null): void {
-  for (const name of Object.keys(reply.getHeaders()))
-    if (OF_SUCCESS.has(name) || (kept !== null && !(name in kept))) reply.removeHeader(name);
-  reply.code(500);
+  setHead(reply, 500, kept ?? reply.getHeaders());
+  if (kept === null) for (const name of OF_SUCCESS) reply.removeHeader(name);
   const { raw } = reply;
+  raw.statusMessage = "";
   const writeHead = raw.writeHead.bind(raw);
   // Plugins add the cookies of the handler in their own hooks, which run later.
-  raw.writeHead = (...head: readonly unknown[]): typeof raw => {
+  raw.writeHead = (status: number, ...head: readonly unknown[]): typeof raw => {
     reply.removeHeader("set-cookie");
-    return Reflect.apply(writeHead, raw, head) as typeof raw;
+    // The handler may still run, and answer again before a slow error handler does.
+    return Reflect.apply(writeHead, raw, [status < 300 ? 500 : status, ...head]) as typeof raw;
   };
 }
 
@@ -91,16 +92,23 @@ export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: C
   reply.raw.once("close", cancel);
 }
 
-/** Fastify takes a missing error for success. */
-const errorOf = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
+/** Fastify takes a missing error for success. A plain object keeps its `statusCode`. */
+const errorOf = (thrown: unknown): Error =>
+  thrown instanceof Error
+    ? thrown
+    : Object.assign(new Error(String(thrown)), typeof thrown === "object" ? thrown : null);
 
 /** Returns a function that takes back what the handler does to status and headers from now on. */
 function keepHead(reply: FastifyReply): () => void {
   const [status, headers] = [reply.statusCode, reply.getHeaders()];
-  return () => {
-    for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
-    reply.code(status).headers(headers);
-  };
+  return () => setHead(reply, status, headers);
+}
+
+function setHead(reply: FastifyReply, status: number, headers: object): void {
+  for (const name of Object.keys(reply.getHeaders())) reply.removeHeader(name);
+  // After `reply.code` a redirect of an error handler would keep this status.
+  reply.raw.statusCode = status;
+  reply.headers(headers);
 }
 
 /** The handler has answered on the connection itself. After an error that answer must not look complete. */

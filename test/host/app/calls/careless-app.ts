@@ -83,8 +83,30 @@ export default (async (app, { pool }) => {
     errorHandler: (_error, _request, reply) => void reply.send("sorry"),
     handler: (request, reply) => {
       void pool.write(request, bad);
-      return reply.code(201).header("x-token", "1").send("ok");
+      return reply.code(201).headers({ "x-token": "1", "access-control-allow-origin": "me" }).send("ok");
     },
+  });
+  app.post("/plain-refusal", async (request) => {
+    const refusal: unknown = { statusCode: 404, message: "none" };
+    void pool.write(request, () => {
+      throw refusal;
+    });
+    return "ok";
+  });
+  app.post(
+    "/back-to-form",
+    { errorHandler: (_error, _request, reply) => void reply.redirect("/form") },
+    async (request) => {
+      void pool.write(request, bad);
+      return "ok";
+    },
+  );
+  const failing = Promise.withResolvers<void>();
+  app.post("/overtaking", { errorHandler: () => failing.resolve() }, async (request, reply) => {
+    void pool.write(request, bad);
+    void reply.send("ok");
+    await failing.promise;
+    return await reply.code(201).send("late");
   });
   app.post("/bad", async (request) => {
     void pool.write(request, bad);

@@ -83,6 +83,15 @@ it("an own error handler inherits the headers of hooks, but not status and heade
   await until(() => missing().length > 0);
 });
 
+it.each([
+  ["a thrown plain object keeps its status", "/plain-refusal", 404],
+  ["an error handler can redirect", "/back-to-form", 302],
+  ["a second answer of the handler is no success", "/overtaking", 500],
+])("a write without `await` fails, and %s", async (_, path, status) => {
+  expect(await fetch(`${address}${path}`, { method: "POST", redirect: "manual" })).toHaveProperty("status", status);
+  await until(() => missing().length > 0);
+});
+
 it.each(["/chat", "/async-chat"])(
   "the host survives a listener that throws at %s, and names its line",
   async (path) => {
