@@ -1,5 +1,5 @@
 /** The application of `--app`: written into a new configuration, and looked for in one that is there. */
-import { existsSync } from "node:fs";
+import { closeSync, existsSync, openSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, relative, resolve } from "node:path";
 import { placedCommand, runText, type PlacedCommand } from "../../../shared/config/server-folder.ts";
@@ -14,8 +14,14 @@ export const isAppPath = (app: string): boolean => /^\.{0,2}\/|\.[cm]?[jt]s$/.te
 /** Returns why no host can serve a pool with the application; `null`: this machine has it, or cannot tell. */
 export function missingModule(app: string, configFile: string): string | null {
   const module = isAppPath(app) ? resolve(dirname(configFile), app) : null;
-  if (module === null || existsSync(module)) return null;
-  return `This machine has no ${module}. No host can serve the pool without it.`;
+  try {
+    if (module !== null) closeSync(openSync(module, "r"));
+    return null;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EACCES"
+      ? `This user may not read ${module}. The user of the host must be able to.`
+      : `This machine has no ${module}. No host can serve the pool without it.`;
+  }
 }
 
 /** Returns a warning for each pool whose application this machine lacks. */

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configurationFindings } from "../../../deploy/cli/diagnose/findings/configuration-findings.ts";
 import { missingHooks } from "../../../deploy/cli/diagnose/missing-hooks.ts";
-import { missingModules } from "../../../deploy/cli/init/chosen-app.ts";
+import { missingModule, missingModules } from "../../../deploy/cli/init/chosen-app.ts";
 import { parseConfigText } from "../../../shared/config/load-config.ts";
 import { DEFAULT_PORTS, localClusterText } from "../../../deploy/cli/init/local-cluster.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
@@ -49,4 +49,13 @@ test("the doctor names an application until somebody has copied it to this machi
   expect(named()).toEqual([join(folder, "app.ts")]);
   writeFileSync(join(folder, "app.ts"), "");
   expect(named()).toEqual([]);
+});
+
+test("the doctor names an application that its user may not read", () => {
+  writeFileSync(join(folder, "closed.ts"), "", { mode: 0 });
+  const isRoot = process.geteuid?.() === 0;
+  if (isRoot) process.seteuid?.(1234);
+  const text = missingModule("./closed.ts", join(folder, "hotspare.yaml"));
+  if (isRoot) process.seteuid?.(0);
+  expect(text).toContain("This user may not read");
 });

@@ -54,7 +54,13 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
 }
 
 const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
-  missingApps.map((text) => warning(SUBJECT, text, "copy the application here, and start the host if it does not run"));
+  missingApps.map((text) =>
+    warning(
+      SUBJECT,
+      text,
+      "copy the application here, let the user of the host read it, and start the host if it does not run",
+    ),
+  );
 
 const hooks = ({ missingHooks = [] }: DoctorFacts): readonly FindingLine[] =>
   missingHooks.map((hook) =>
