@@ -119,12 +119,17 @@ const unsentBigint = (error: unknown): Error | null =>
     : null;
 
 /** Answers in place of an application that wrote to the socket itself. An answer that has begun must not look complete. */
-export function sendRawError(error: unknown, request: FastifyRequest, { raw }: FastifyReply): void {
+export function sendRawError(error: unknown, request: FastifyRequest, { raw }: FastifyReply, isLogged: boolean): void {
+  if (!isLogged) logFailure(request, error, error);
   if (raw.headersSent || raw.destroyed) return void raw.destroy();
   const problem = problemFor(error, request);
   for (const name of raw.getHeaderNames()) raw.removeHeader(name);
   if (problem.status === 503) raw.setHeader("retry-after", RETRY_AFTER);
-  raw.writeHead(problem.status, { "content-type": PROBLEM_TYPE }).end(JSON.stringify(problem));
+  // Text and length of the application's answer would stay otherwise.
+  const body = JSON.stringify(problem);
+  const headers = { "content-type": PROBLEM_TYPE, "content-length": Buffer.byteLength(body) };
+  raw.statusMessage = "";
+  raw.writeHead(problem.status, headers).end(body);
 }
 
 export function sendNotFound(request: FastifyRequest, reply: FastifyReply): void {

@@ -66,7 +66,7 @@ export class RequestScope {
       request: () => this.line,
       mayRepeat: () => !this.#mustNotRepeat && !SAFE_METHODS.has(request.method),
       isOver: () => raw.writableEnded || raw.destroyed,
-      onFirst: () => holdEnd(raw, this, (error) => sendRawError(error, request, reply)),
+      onFirst: () => holdEnd(raw, this, (error, isLogged) => sendRawError(error, request, reply, isLogged)),
     });
     this.#identity = identify(request.raw);
     this.#hash = this.#identity.key && !SAFE_METHODS.has(request.method) ? new RequestHash(request.raw) : null;
@@ -243,21 +243,27 @@ interface Held {
 /**
  * Holds back the end of an answer until the calls of its request have ended. That also covers answers that no hook of
  * Fastify sees: those that a handler writes to the socket itself, and streams whose parts come from the pool. `fail`
- * answers in place of the application if nobody handles the failure of a call.
+ * answers in place of the application if nobody handles the failure of a call, or if Node.js refuses the answer.
  */
-function holdEnd(raw: ServerResponse, request: Held, fail: (error: unknown) => void): void {
+function holdEnd(raw: ServerResponse, request: Held, fail: (error: unknown, isLogged: boolean) => void): void {
   const end = raw.end.bind(raw) as (...rest: readonly unknown[]) => ServerResponse;
   let isHeld = false;
   const held = (...rest: readonly unknown[]): ServerResponse => {
     if (isHeld) return raw;
     if (!request.mustWait) return end(...rest);
     isHeld = true;
+    // Later bytes would overtake those of the end.
+    raw.write = () => true;
     const endSkipping = request.skipHandler();
     void request.calls.over().then((slip) => {
       endSkipping();
       Reflect.deleteProperty(raw, "end");
-      if (slip?.failure) fail(slip.failure.error);
-      else end(...rest);
+      if (slip?.failure) return fail(slip.failure.error, true);
+      try {
+        end(...rest);
+      } catch (error) {
+        fail(error, false);
+      }
     });
     return raw;
   };

@@ -108,6 +108,15 @@ export default (async (app, { pool }) => {
     await failing.promise;
     return await reply.code(201).send("late");
   });
+  app.post<{ Params: { slip: string } }>("/unsendable/:slip", (request, reply) => {
+    const { slip } = request.params;
+    void pool.write(request, add(`unsendable ${slip}`));
+    if (slip === "object") reply.raw.end({});
+    if (slip === "status") Object.assign(reply.raw, { statusCode: 20 }).end();
+    if (slip === "header") void reply.header("x-name", "€").send("ok");
+    if (slip === "type") void reply.type("text/html").send({});
+    if (slip === "more") reply.raw.end("a").write("b");
+  });
   app.post("/bad", async (request) => {
     void pool.write(request, bad);
     return "ok";

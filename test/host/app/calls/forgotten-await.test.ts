@@ -92,6 +92,19 @@ it.each([
   await until(() => missing().length > 0);
 });
 
+it.each(["header", "type", "object", "status"])(
+  "a held answer with a wrong %s fails, and ends no host",
+  async (slip) => {
+    expect(await post(`/unsendable/${slip}`)).toBe("500");
+    await until(async () => (await names()).includes(`unsendable ${slip}`));
+    await until(() => logged.some(({ msg, place }) => msg === "a request failed" && place?.includes(APP)));
+  },
+);
+
+it("a held answer takes no bytes after its end", async () => {
+  expect(await (await fetch(`${address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
+});
+
 it.each(["/chat", "/async-chat"])(
   "the host survives a listener that throws at %s, and names its line",
   async (path) => {
