@@ -13,13 +13,13 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
 import { sendRawError } from "./app-error.ts";
+import { holdEnd } from "./calls/held-raw-answer.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
 import type { Consistency } from "../commit/pool-access.ts";
 import type { IdempotencyKey } from "../store/store.ts";
 import { RequestHash } from "./body/request-hash.ts";
 import { identify, lineOf, scopedKey, type RequestIdentity } from "./request-identity.ts";
-import type { ServerResponse } from "node:http";
 
 export const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "QUERY"]);
 const FINAL_CODES: ReadonlySet<string> = new Set(["HS_NOT_PRIMARY", "HS_NOT_APPLIED", "HS_OUTCOME_UNKNOWN"]);
@@ -232,40 +232,3 @@ export class RequestScope {
 /** Returns whether a parser of the application left the body to be read, as a stream of Node.js or of the web. */
 const isStream = (body: unknown): boolean =>
   typeof body === "object" && body !== null && (Symbol.asyncIterator in body || "getReader" in body);
-
-interface Held {
-  readonly calls: PoolCalls;
-  /** Whether the answer must wait for them. */
-  readonly mustWait: boolean;
-  skipHandler(): () => void;
-}
-
-/**
- * Holds back the end of an answer until the calls of its request have ended. That also covers answers that no hook of
- * Fastify sees: those that a handler writes to the socket itself, and streams whose parts come from the pool. `fail`
- * answers in place of the application if nobody handles the failure of a call, or if Node.js refuses the answer.
- */
-function holdEnd(raw: ServerResponse, request: Held, fail: (error: unknown, isLogged: boolean) => void): void {
-  const end = raw.end.bind(raw) as (...rest: readonly unknown[]) => ServerResponse;
-  let isHeld = false;
-  const held = (...rest: readonly unknown[]): ServerResponse => {
-    if (isHeld) return raw;
-    if (!request.mustWait) return end(...rest);
-    isHeld = true;
-    // Later bytes would overtake those of the end.
-    raw.write = () => true;
-    const endSkipping = request.skipHandler();
-    void request.calls.over().then((slip) => {
-      endSkipping();
-      Reflect.deleteProperty(raw, "end");
-      if (slip?.failure) return fail(slip.failure.error, true);
-      try {
-        end(...rest);
-      } catch (error) {
-        fail(error, false);
-      }
-    });
-    return raw;
-  };
-  raw.end = held as typeof raw.end;
-}

@@ -117,6 +117,17 @@ export default (async (app, { pool }) => {
     if (slip === "type") void reply.type("text/html").send({});
     if (slip === "more") reply.raw.end("a").write("b");
   });
+  app.post<{ Params: { form: string; outcome: string } }>("/sized/:form/:outcome", (request, { raw }) => {
+    const { form, outcome } = request.params;
+    void pool.write(request, outcome === "bad" ? bad : add(`sized ${form}`));
+    if (form === "head") raw.writeHead(200, { "content-length": 0 }).flushHeaders();
+    else raw.writeHead(200, { "content-length": 2 }).write("ok");
+    raw.end();
+  });
+  app.post("/promised-end", (request, { raw }) => {
+    const text = pool.read(request, () => "text");
+    raw.end(text);
+  });
   app.post("/bad", async (request) => {
     void pool.write(request, bad);
     return "ok";

@@ -105,6 +105,18 @@ it("a held answer takes no bytes after its end", async () => {
   expect(await (await fetch(`${address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
 });
 
+it.each(["head", "body"])("an answer that is complete with its %s waits for a write without `await`", async (form) => {
+  await expect(post(`/sized/${form}/bad`)).rejects.toThrow("fetch failed");
+  await until(() => missing().length > 0);
+  expect(await post(`/sized/${form}/good`)).toBe("200");
+  expect(await names()).toContain(`sized ${form}`);
+});
+
+it("the log asks for an `await` if an answer ends with a promise", async () => {
+  expect(await post("/promised-end")).toBe("500");
+  await until(() => logged.some(({ err }) => err?.message.includes("`await` missing")));
+});
+
 it.each(["/chat", "/async-chat"])(
   "the host survives a listener that throws at %s, and names its line",
   async (path) => {
