@@ -186,6 +186,8 @@ interface Troubled {
   readonly isLost: boolean;
 }
 
+const AFTER_MOUNT = "the member then ends, so start it again unless a supervisor does";
+
 function mendOf({ silent, fresh, replaced, full, isLost }: Troubled, here: string): string {
   if (full.length > 0 && !isLost) return `free some space on the disk of ${full.join(" and ")}`;
   if (silent.length > 0) {
@@ -206,11 +208,11 @@ function mendOf({ silent, fresh, replaced, full, isLost }: Troubled, here: strin
   }
   // A member whose disk is not mounted begins anew in the folder below the mount.
   if (isLost)
-    return `mount the disk with which ${[...fresh, ...replaced].join(" or ")} voted last, or bring it back: writes then go on by themselves. Only if both are lost for ever, see docs/vault.md, "When two disks are lost"`;
+    return `mount the disk with which ${[...fresh, ...replaced].join(" or ")} voted last, or bring it back: ${AFTER_MOUNT}. Only if both are lost for ever, see docs/vault.md, "When two disks are lost"`;
   const [id] = fresh;
   return id === undefined
     ? `stop hotspare member --id ${replaced[0]}, empty its folder, start it again, and run hotspare vault replace ${replaced[0]}`
-    : `if the old disk of ${id} is only not mounted, mount it: the member then continues with it by itself. If it is lost, run hotspare vault replace ${id}`;
+    : `if the old disk of ${id} is only not mounted, mount it: ${AFTER_MOUNT}. If it is lost, run hotspare vault replace ${id}`;
 }
 
 function startOf({ id, problem }: MemberState): string {

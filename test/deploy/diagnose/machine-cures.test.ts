@@ -1,12 +1,13 @@
 /**
  * Follows the doctor's advice word by word after accidents of a whole machine: its files belong to somebody else, its cable is
- * pulled, or a process is stopped.
+ * pulled, a process is stopped, or a disk is gone.
  */
 import { execFile, execFileSync } from "node:child_process";
-import { chmodSync, statSync } from "node:fs";
+import { randomUUID } from "node:crypto";
+import { chmodSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { Lan, whyNoLan } from "../../cluster/lan.ts";
 import { Nodes, ON_LOOPBACK } from "../../cluster/nodes.ts";
 import { MAIN } from "../../program.ts";
@@ -15,6 +16,7 @@ import { OPEN_SPACES } from "../../shared/config/example-config.ts";
 
 interface Found {
   readonly level: string;
+  readonly subject: string;
   readonly text: string;
   readonly mend: string;
 }
@@ -29,10 +31,10 @@ let nodes: Nodes;
 const fromHere = (): Promise<string> => nodes.output("doctor", "--json");
 let doctor = fromHere;
 
-async function errors(): Promise<readonly Found[]> {
-  const { findings } = JSON.parse(await doctor()) as { readonly findings: readonly Found[] };
-  return findings.filter(({ level }) => level === "error");
-}
+const findings = async (): Promise<readonly Found[]> =>
+  (JSON.parse(await doctor()) as { readonly findings: readonly Found[] }).findings;
+
+const errors = async (): Promise<readonly Found[]> => (await findings()).filter(({ level }) => level === "error");
 
 /** Waits until the first error is this one, and returns its cure. */
 async function cureOf(cause: RegExp): Promise<string> {
@@ -125,6 +127,101 @@ describe("the doctor's first advice helps when a process of this machine was sto
     expect(command).toBe(`kill -CONT ${nodes.pid("host-b")}`);
     execFileSync("sh", ["-c", command]);
     await content();
+  });
+});
+
+describe("the doctor's first advice helps when a member of the vault", () => {
+  const diskOf = (id: string): string => join(nodes.folder, "vault", id);
+  const awayOf = (id: string): string => join(nodes.folder, `disk-of-${id}`);
+  const kill = (id: string): Promise<void> => nodes.signal(`${id}-member`, "SIGKILL");
+  const start = (id: string): void => nodes.start(`${id}-member`);
+  /** The loss of one member is only a warning. */
+  const troubles = async (): Promise<readonly Found[]> =>
+    (await findings()).filter(({ level, subject }) => level === "error" || (level !== "ok" && subject === "members"));
+  const wordsOf = async (cause: RegExp, cure: RegExp): Promise<readonly string[]> => {
+    let advice = "";
+    await until(async () => {
+      const [first] = await troubles();
+      advice = first?.mend ?? "";
+      return cause.test(first?.text ?? "");
+    }, PATIENTLY);
+    expect(advice).toMatch(cure);
+    return cure.exec(advice)?.slice(1) ?? [];
+  };
+  const startWithoutDisk = async (id: string): Promise<void> => {
+    await kill(id);
+    renameSync(diskOf(id), awayOf(id));
+    start(id);
+  };
+  /** Like a mount, this hides the folder that the member has open. */
+  const mount = async (id: string): Promise<void> => {
+    renameSync(diskOf(id), join(nodes.folder, randomUUID()));
+    renameSync(awayOf(id), diskOf(id));
+    await until(() => !nodes.runs(`${id}-member`));
+    start(id);
+  };
+  const spaces: string[] = [];
+
+  beforeAll(async () => {
+    nodes = await Nodes.make({ hosts: 3, onMembers: true });
+    nodes.startAll();
+    await nodes.served();
+  });
+  beforeEach(async () => {
+    await content();
+    spaces.push(`${nodes.url()}/spaces/s${spaces.length}`);
+    expect((await fetch(spaces.at(-1)!, { method: "PUT" })).status).toBe(201);
+  });
+  afterAll(() => nodes.end());
+  const whole = async (): Promise<void> => {
+    await until(async () => (await troubles()).length === 0, PATIENTLY);
+    for (const space of spaces) expect((await fetch(space)).status).toBe(200);
+  };
+
+  test("has ended, and so has a second one", async () => {
+    await Promise.all(["host-b", "host-c"].map(kill));
+    const cure = /^start hotspare member --id (\S+) and start hotspare member --id (\S+);/;
+    (await wordsOf(/^1 of 3 members/, cure)).forEach(start);
+    await whole();
+  });
+
+  test("was stopped", async () => {
+    await nodes.signal("host-c-member", "SIGSTOP");
+    const [id] = await wordsOf(/no answer from host-c/, /^continue or restart hotspare member --id (\S+);/);
+    await nodes.signal(`${id}-member`, "SIGCONT");
+    await whole();
+  });
+
+  test("has started without its disk, and so has a second one", async () => {
+    await Promise.all(["host-b", "host-c"].map(startWithoutDisk));
+    const [first = ""] = await wordsOf(
+      /host-b has a new.*host-c has a new/,
+      /^mount the disk with which (\S+) or .*start it again/,
+    );
+    await mount(first);
+    const [second = ""] = await wordsOf(
+      /^2 of 3 members/,
+      /^if the old disk of (\S+) is only not mounted, mount it.*start it again/,
+    );
+    await mount(second);
+    await whole();
+  });
+
+  test("has lost its disk, which comes back after it was replaced", async () => {
+    await startWithoutDisk("host-c");
+    const [replace = ""] = await wordsOf(/host-c has a new, empty disk/, /If it is lost, run hotspare (.+)$/);
+    await nodes.command(...replace.split(" "));
+    await whole();
+
+    await mount("host-c");
+    const cure = /^stop hotspare member --id (\S+), empty its folder, start it again, and run hotspare (.+)$/;
+    const [id = "", again = ""] = await wordsOf(/host-c still has a disk that was replaced/, cure);
+    await nodes.signal(`${id}-member`, "SIGTERM");
+    rmSync(diskOf(id), { recursive: true });
+    start(id);
+    await wordsOf(/host-c has a new, empty disk/, /vault replace/);
+    await nodes.command(...again.split(" "));
+    await whole();
   });
 });
 

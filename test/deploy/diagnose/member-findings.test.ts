@@ -85,7 +85,7 @@ describe("the doctor, about the members of the vault", () => {
   it("warns of a new disk, and names the command that gives it a vote", () => {
     const [found] = memberFindings(facts({ members: [member("host-a"), member("host-b", "new"), member("proxy-3")] }));
     const mend =
-      "if the old disk of host-b is only not mounted, mount it: the member then continues with it by itself. If it is lost, run hotspare vault replace host-b";
+      "if the old disk of host-b is only not mounted, mount it: the member then ends, so start it again unless a supervisor does. If it is lost, run hotspare vault replace host-b";
     expect(found).toMatchObject({ level: "warning", mend });
   });
 
