@@ -349,17 +349,22 @@ test("a worker that ends only because of the clock of its machine stands below t
   expect(errors.find(({ text }) => text.includes(workerProblem))).toMatchObject({ stays: false });
 });
 
-test("the cure for an old application comes after that for a pool which only the old application can serve", () => {
+test.each([
+  [
+    "a repair",
+    "Cannot apply the schema entry b: UNIQUE constraint failed",
+    /^first correct why an entry fails in pool late/,
+  ],
+  ["the trials", null, /first wait until hotspare status shows that their standbys have tried them/],
+])("the cure for an old application waits for %s in another pool with that application", (_, ofOther, cure) => {
   const { config } = facts();
   const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];
   const unfit = "The pool's state contains the schema entry b, which this application does not know";
-  const failed = pool({ pool: "late", unfit: "Cannot apply the schema entry b: UNIQUE constraint failed" });
-  const updated = { ...primary, report: report({ pools: [pool({ role: "primary", serving: true }), failed] }) };
+  const other = pool({ pool: "late", unfit: ofOther });
+  const updated = { ...primary, report: report({ pools: [pool({ role: "primary", serving: true }), other] }) };
   const hosts = [updated, { ...standby, report: report({}, { unfit }) }];
   const findings = diagnose(facts({ hosts, config: { ...config, pools } as never }));
-  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(
-    /^first correct why an entry fails in pool late/,
-  );
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(cure);
 });
 
 test("no cure for a vault without a free byte sends people to its mount", () => {
@@ -376,4 +381,13 @@ test("doctor warns of schema entries that take longer than requests wait", () =>
   const pools = [pool({ role: "standby", serving: false, entriesMs: 180_000 })];
   const hosts = [primary, { ...standby, report: report({ host: standby.host.id, pools }) }];
   expect(JSON.stringify(diagnose(facts({ hosts })))).toMatch(/host-b needs about 3 min.*raise park.wait/);
+});
+
+test.each([
+  ["127.0.0.1", "refused", /^other machines cannot reach a loopback address/],
+  ["10.0.0.2", "refused", /^check whether something blocks/],
+  ["10.0.0.2", "unreachable", /still has 10.0.0.2, and check whether/],
+])("the cure for a host that accepts no connection at %s: %s", (address, unreached, cure) => {
+  const host = { ...standby.host, advertise: { ...standby.host.advertise, host: address } };
+  expect(diagnose(facts({ hosts: [primary, { ...standby, host, unreached }] }))[0]?.mend).toMatch(cure);
 });

@@ -233,13 +233,18 @@ const stopping = (id: string): FindingLine =>
     { states: [trouble.node(id)] },
   );
 
+function blockedCure(id: string, { host }: Address, unreached: string): string {
+  if (isLoopback(host))
+    return `other machines cannot reach a loopback address: if ${id} runs on another one, put the address of that machine into listen. Otherwise ${FIREWALL}`;
+  if (unreached === "refused") return FIREWALL;
+  return `check with ip address that the machine of ${id} still has ${host}, and ${FIREWALL}`;
+}
+
 const blocked = (id: string, advertise: Address, unreached: string, links: Links = {}): FindingLine =>
   passingError(
     SUBJECT,
     `${id}: ${formatAddress(advertise)} (listen) accepts no connection: ${unreached}`,
-    isLoopback(advertise.host)
-      ? `other machines cannot reach a loopback address: if ${id} runs on another one, put the address of that machine into listen. Otherwise ${FIREWALL}`
-      : FIREWALL,
+    blockedCure(id, advertise, unreached),
     links,
   );
 
