@@ -91,7 +91,7 @@ export function explainMissingTable(_request: unknown, _reply: unknown, error: u
   done();
 }
 
-function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
+export function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
   const { log, method, url: path, headers } = request;
   const place = nearestPlace(thrown) ?? placeOfRoute(request);
   log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");

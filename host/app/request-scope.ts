@@ -12,7 +12,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
-import { sendRawError } from "./app-error.ts";
+import { logFailure, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
@@ -61,6 +61,8 @@ export class RequestScope {
     this.#reply = reply;
     this.#force = force;
     const { raw } = reply;
+    // Without a listener, bytes after the end of the answer would end the process.
+    raw.on("error", (error) => logFailure(request, error, error));
     this.calls = new PoolCalls({
       tell,
       request: () => this.line,

@@ -40,7 +40,7 @@ export function holdEnd(raw: ServerResponse, request: Held, fail: (error: unknow
     });
     return raw;
   };
-  raw.end = held as typeof raw.end;
+  raw.end = unseen(held) as typeof raw.end;
 }
 
 /** A client that knows the length of an answer does not wait for its end. So the bytes of such an answer wait, too. */
@@ -65,6 +65,18 @@ function holdBytes(raw: ServerResponse, request: Held): void {
   };
   const write = raw.write.bind(raw) as (...rest: readonly unknown[]) => boolean;
   const flushHeaders = raw.flushHeaders.bind(raw);
-  raw.write = (...rest: readonly unknown[]) => held(() => write(...rest));
-  raw.flushHeaders = () => held(flushHeaders);
+  raw.write = unseen((...rest) => held(() => write(...rest)));
+  raw.flushHeaders = unseen(() => held(flushHeaders));
+}
+
+/** Takes the frames of `call` out of its errors: the first frame decides whether a crash is blamed on Hotspare. */
+function unseen<Result>(call: (...rest: readonly unknown[]) => Result): typeof call {
+  return function outermost(...rest) {
+    try {
+      return call(...rest);
+    } catch (error) {
+      if (error instanceof Error) Error.captureStackTrace(error, outermost);
+      throw error;
+    }
+  };
 }

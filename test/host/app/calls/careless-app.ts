@@ -124,6 +124,15 @@ export default (async (app, { pool }) => {
     else raw.writeHead(200, { "content-length": 2 }).write("ok");
     raw.end();
   });
+  app.post<{ Params: { how: "end" | "write" } }>("/after-end/:how", async (request, { raw }) => {
+    await pool.read(request, () => null);
+    raw.end("a")[request.params.how]("b");
+  });
+  app.post<{ Params: { how: "end" | "write" } }>("/object-in-a-timer/:how", async (request, reply) => {
+    await pool.read(request, () => null);
+    setTimeout(() => reply.raw[request.params.how]({}), 1);
+    return await reply;
+  });
   app.post("/promised-end", (request, { raw }) => {
     const text = pool.read(request, () => "text");
     raw.end(text);

@@ -101,6 +101,12 @@ it.each(["header", "type", "object", "status"])(
   },
 );
 
+it.each(["end", "write"])("a call of %s after the end of an answer is logged, and ends no host", async (how) => {
+  expect(await (await fetch(`${address}/after-end/${how}`, { method: "POST" })).text()).toBe("a");
+  expect(await names()).toContain("taken");
+  await until(() => logged.some(({ err, place }) => err?.message === "write after end" && place?.includes(APP)));
+});
+
 it("a held answer takes no bytes after its end", async () => {
   expect(await (await fetch(`${address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
 });
@@ -510,6 +516,14 @@ it("a use of db in a timer that nobody catches is blamed on its line", async () 
   await post("/in-a-timer").catch(() => undefined);
   await until(() => errors.some((line) => line.includes("(HS_APP_CRASHED)")));
   expect(errors.join("\n")).toContain(placeOf("/in-a-timer", "db.exec"));
+});
+
+it.each(["end", "write"])("a wrong value for %s in a timer is blamed on its line", async (how) => {
+  await start();
+  errors.splice(0);
+  await post(`/object-in-a-timer/${how}`).catch(() => undefined);
+  await until(() => errors.some((line) => /\(HS_\w+\)/.test(line)));
+  expect(errors.find((line) => line.includes("(HS_"))).toContain(placeOf("/object-in-a-timer/:how", "setTimeout"));
 });
 
 it.each(["/full-disk", "/lost-stream"])(
