@@ -2,6 +2,7 @@
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -55,7 +56,7 @@ describe.skipIf(!has("systemd-notify") || !has("python3"))("a node under systemd
 });
 
 it.skipIf(!has("systemd-notify") || !has("python3"))(
-  "a proxy that another process replaces names that one, and does not say that the service stops",
+  "a proxy that another process replaces names that one, for which the unit waits when the service stops",
   async () => {
     const { socket, heard } = await listen();
     const environment = () => ({ NOTIFY_SOCKET: socket, WATCHDOG_USEC: "1000000" });
@@ -73,10 +74,23 @@ it.skipIf(!has("systemd-notify") || !has("python3"))(
     expect(heard.filter((line) => line.startsWith("STOPPING"))).toEqual([]);
     const pid = Number(named[0]);
     expect(pid).toBeGreaterThan(1);
-    process.kill(pid, "SIGTERM");
+    // systemd kills such a process as soon as this command has ended.
+    expect(await stopAsUnit({ MAINPID: String(pid) })).toBe(0);
+    expect(await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).toBe("");
     await until(() => heard.includes("STOPPING=1 | STATUS=stopping"));
   },
 );
+
+it("the unit of a proxy stops without an error if its process has ended by itself", async () => {
+  expect(await stopAsUnit({})).toBe(0);
+});
+
+async function stopAsUnit(env: Readonly<Record<string, string>>): Promise<unknown> {
+  const unit = readFileSync(join(root, "deploy/systemd/hotspare-proxy@.service"), "utf8");
+  const [, script = "false"] = /^ExecStop=\/bin\/sh -c '(.*)'$/m.exec(unit) ?? [];
+  const [code] = await once(spawn("/bin/sh", ["-c", script.replaceAll("$$", () => "$")], { env }), "exit");
+  return code;
+}
 
 const UNITS = ["hotspare-host@.service", "hotspare-proxy@.service", "hotspare-member@.service"] as const;
 
