@@ -6,6 +6,7 @@
 import { Stream } from "node:stream";
 import type { FastifyReply } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
+import { sendRawError } from "../app-error.ts";
 import type { PoolCalls } from "./pool-calls.ts";
 
 interface HeldScope {
@@ -47,7 +48,7 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
     if (scope.hasThrown !== own.isError) return discard(payload);
     held.delete(reply);
     endSkipping();
-    if (reply.sent || reply.raw.headersSent) return giveUp(reply, payload, own.isError);
+    if (reply.sent || reply.raw.headersSent) return giveUp(reply, payload, own.isError || slip !== null);
     restoreHead();
     if (!slip?.failure || own.isError) return send(null);
     discard(payload);
@@ -114,7 +115,11 @@ function setHead(reply: FastifyReply, status: number, headers: object): void {
 /** The handler has answered on the connection itself. After an error that answer must not look complete. */
 function giveUp(reply: FastifyReply, payload: unknown, isError: boolean): void {
   discard(payload);
-  if (isError && !reply.sent) reply.raw.destroy();
+  if (reply.sent) return;
+  if (isError) return void reply.raw.destroy();
+  if (payload === undefined) return;
+  const twice = new Error("the handler has begun its answer on reply.raw, and has sent or returned another one");
+  sendRawError(twice, reply.request, reply, false);
 }
 
 export function discard(payload: unknown): void {

@@ -133,6 +133,12 @@ export default (async (app, { pool }) => {
     setTimeout(() => reply.raw[request.params.how]({}), 1);
     return await reply;
   });
+  app.post<{ Params: { outcome: string } }>("/begun-twice/:outcome", async (request, { raw }) => {
+    void pool.write(request, request.params.outcome === "bad" ? bad : add("begun twice"));
+    raw.write("a");
+    return { b: 1 };
+  });
+  app.post("/stream-of-rows", async () => Readable.from([{ id: 1 }]));
   app.post("/promised-end", (request, { raw }) => {
     const text = pool.read(request, () => "text");
     raw.end(text);

@@ -107,6 +107,15 @@ it.each(["end", "write"])("a call of %s after the end of an answer is logged, an
   await until(() => logged.some(({ err, place }) => err?.message === "write after end" && place?.includes(APP)));
 });
 
+it.each([
+  ["/begun-twice/good", /has begun its answer on reply.raw/],
+  ["/begun-twice/bad", /constraint/],
+  ["/stream-of-rows", /must be of type string/],
+])("an answer that cannot be completed at %s breaks, and the log says why and where", async (path, reason) => {
+  expect(await post(path).catch(() => "broken")).toBe("broken");
+  await until(() => logged.some(({ err, place }) => reason.test(err?.message ?? "") && place?.includes(APP)));
+});
+
 it("a held answer takes no bytes after its end", async () => {
   expect(await (await fetch(`${address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
 });
