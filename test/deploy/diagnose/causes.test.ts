@@ -391,3 +391,14 @@ test.each([
   const host = { ...standby.host, advertise: { ...standby.host.advertise, host: address } };
   expect(diagnose(facts({ hosts: [primary, { ...standby, host, unreached }] }))[0]?.mend).toMatch(cure);
 });
+
+test("a copy with an imported pool that no host serves yet is not called the odd one", () => {
+  const hosts = [{ ...standby, report: report({ configHash: "other" }, { pool: "old", lsn: 9 }) }];
+  const swapped = [
+    { key: "pools[old]", runs: "there", file: "not there" },
+    { key: "pools[main]", runs: "not there", file: "there" },
+  ];
+  const vault = { ...seen, pools: [{ ...seen.pools[0]!, isImported: true }] };
+  const findings = diagnose(facts({ hosts, vault, differences: new Map([[standby.host.id, swapped]]) }));
+  expect(JSON.stringify(findings)).toContain("both copies lack data");
+});

@@ -122,6 +122,9 @@ function copies(facts: DoctorFacts): readonly FindingLine[] {
     ];
   const writes = writesOf(hosts.map(({ report }) => report));
   for (const lost of vault.seen ? vault.unconfigured : []) writes.set(lost.pool, lost.writes ?? lost.records);
+  // An import counts as a write, also before a host reports its pool.
+  for (const { pool, isImported } of vault.seen ? vault.pools : [])
+    if (isImported) writes.set(pool, Math.max(1, writes.get(pool) ?? 0));
   const odd = oddCopy(config, known, writes);
   const text = `${others.join(", ")} run with another configuration than ${config.file}`;
   const links = { states: [trouble.configuration] };
