@@ -194,6 +194,7 @@ export async function runProxy(
       );
       return { handles: new Map([...ofWorkers, ...listeners.open()]), copies: lent.map(({ handle }) => handle) };
     },
+    standAside: proxy.standAside,
     withdraw: proxy.withdraw,
     resume: proxy.resume,
     start: startProgram,

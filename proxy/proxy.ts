@@ -161,7 +161,7 @@ class ProxyNode {
     this.#keeper = openAddresses(options, {
       bootId: this.#bootId,
       config: common.config,
-      service: () => this.#service(),
+      service: this.#service,
       onEvent: (event) => this.#publish(event),
       onRelease: onChange,
     });
@@ -229,6 +229,7 @@ class ProxyNode {
         status: () => this.status(),
         configure: (status) => this.configure(status),
         publish: (event) => this.#publish(event),
+        standAside: async (isAside) => await this.#keeper?.standAside(isAside),
         lend: () => this.#traffic.lend(),
         withdraw: () => this.#withdraw(),
         resume: () => this.#resume(own),
@@ -394,7 +395,6 @@ class ProxyNode {
     });
   }
 
-  #service(): Service {
-    return serviceOf(this.#state, this.#options.id, this.#traffic.workers(), this.#config.tls, this.#peers());
-  }
+  readonly #service = (): Service =>
+    serviceOf(this.#state, this.#options.id, this.#traffic.workers(), this.#config.tls, this.#peers());
 }

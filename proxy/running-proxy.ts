@@ -17,6 +17,8 @@ export interface RunningProxy {
   readonly lend: () => Promise<readonly LentListener[]>;
   /** Leaves votes, orders, gossip and the admin listener to another process with the same id. Clients notice nothing. */
   readonly withdraw: () => Promise<void>;
+  /** Hands its floating addresses over and takes none, until it is called with `false`. */
+  readonly standAside: (isAside: boolean) => Promise<void>;
   /** Takes its place again after `withdraw`. */
   readonly resume: () => Promise<void>;
   /** Stops accepting, waits for a limited time for requests in progress, and closes everything. Idempotent. */

@@ -38,7 +38,14 @@ import {
 import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
 import { AddressMovers, type AddressMoversOptions } from "./address-movers.ts";
-import { addressStatuses, isUsable, rivalOf, troubleOf, type AddressStatus } from "../status/address-status.ts";
+import {
+  addressStatuses,
+  isUsable,
+  rivalOf,
+  sharedIn,
+  troubleOf,
+  type AddressStatus,
+} from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
 import type { Service } from "./service-of.ts";
@@ -93,6 +100,7 @@ export class AddressKeeper {
   /** `null`: this proxy keeps its addresses. */
   #handover: Promise<void> | null = null;
   #stops = false;
+  #standsAside = false;
   /** It has given up addresses because it seems to be cut off, and still does. */
   #isCutOff = false;
   /** Addresses that the helper can keep for the connections that there are. */
@@ -158,6 +166,13 @@ export class AddressKeeper {
     for (let turn = 0; turn < BACKLOG; turn += 1) await new Promise<void>((resolve) => void setImmediate(resolve));
   }
 
+  /** Hands all addresses over like a proxy that is offline, or takes part again. */
+  async standAside(isAside: boolean): Promise<void> {
+    this.#standsAside = isAside;
+    this.#obey();
+    await this.#handover;
+  }
+
   close(isReplaced = false): void {
     this.#cancel();
     this.#beats?.close();
@@ -167,7 +182,7 @@ export class AddressKeeper {
 
   /** An operator takes this proxy offline, or brings it back. */
   #obey(): void {
-    if (this.#options.service().offline) this.#handover ??= this.#handOver();
+    if (this.#standsAside || this.#options.service().offline) this.#handover ??= this.#handOver();
     else if (!this.#stops) [this.#handover, this.#departure] = [null, "none"];
   }
 
@@ -381,13 +396,3 @@ export class AddressKeeper {
     return { self, proxies: config().proxies.map(({ id }) => id), addresses: this.#ips, pools: config().pools.length };
   }
 }
-
-/** Returns those of the addresses that the helper shares, with the machine's own address, which it names. */
-const sharedIn = (
-  states: ReadonlyMap<string, string> | undefined,
-  addresses: readonly string[],
-): readonly SharedAddress[] =>
-  addresses.flatMap((address) => {
-    const [, machine] = /^shared:(.+)$/.exec(states?.get(address) ?? "") ?? [];
-    return machine === undefined ? [] : [{ address, machine }];
-  });

@@ -3,7 +3,7 @@ import type { OwnedAddress } from "../../shared/config/floating-addresses.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { Member } from "../core/addresses/choose-holders.ts";
-import type { HolderRules, HolderState } from "../core/addresses/holder-state.ts";
+import type { HolderRules, HolderState, SharedAddress } from "../core/addresses/holder-state.ts";
 import { missedBeats, unableFor } from "../core/addresses/explain-holders.ts";
 import { isCutOff, membersOf, proxyAt } from "../core/addresses/step-holders.ts";
 import type { AddressStatus as ToldAddress } from "./status-view.ts";
@@ -105,3 +105,13 @@ export function problemOf(states: ReadonlyMap<string, string>, ip: string, on: s
       return "it is not known yet";
   }
 }
+
+/** Returns those of the addresses that the helper shares, with the machine's own address, which it names. */
+export const sharedIn = (
+  states: ReadonlyMap<string, string> | undefined,
+  addresses: readonly string[],
+): readonly SharedAddress[] =>
+  addresses.flatMap((address) => {
+    const [, machine] = /^shared:(.+)$/.exec(states?.get(address) ?? "") ?? [];
+    return machine === undefined ? [] : [{ address, machine }];
+  });

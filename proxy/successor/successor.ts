@@ -18,6 +18,11 @@ export interface SuccessorOptions {
   /** Returns why no process can take the place of this one; `null`: one can. */
   readonly obstacle: () => string | null;
   readonly listeners: () => Promise<OpenListeners>;
+  /**
+   * Hands the floating addresses over, or takes part again. They leave this machine when this process ends, so the new one
+   * must never accept a connection to them.
+   */
+  readonly standAside: (isAside: boolean) => Promise<void>;
   /** Takes part in no decision of the cluster from now on. */
   readonly withdraw: () => Promise<void>;
   /** Does so again. */
@@ -56,12 +61,14 @@ export class Successor {
 
   /** Starts the new process. Does nothing while one starts. */
   async start(): Promise<void> {
-    const { log, obstacle, listeners } = this.#options;
+    const { log, obstacle, listeners, standAside } = this.#options;
     if (this.#child !== null || this.#isStarting) return;
     const reason = obstacle();
     if (reason !== null) return logNotReplaced(log, reason);
     logReplacing(log);
     this.#isStarting = true;
+    await standAside(true);
+    if (this.#isCancelled) return;
     const { handles, copies } = await listeners();
     this.#isStarting = false;
     if (!this.#isCancelled) this.#startWith(handles);
@@ -84,13 +91,18 @@ export class Successor {
         env,
       );
     } catch (error) {
-      return logNotReplaced(this.#options.log, reasonOf(error));
+      return this.#stay(reasonOf(error));
     }
     this.#follow(this.#child);
   }
 
+  #stay(reason: string): void {
+    logNotReplaced(this.#options.log, reason);
+    void this.#options.standAside(false);
+  }
+
   #follow(child: ChildProcess): void {
-    const { clock, log, withdraw, resume } = this.#options;
+    const { clock, withdraw, resume } = this.#options;
     let reason: string | null = null;
     let withdrawn: Promise<void> | null = null;
     const cancel = deadline(clock, START_MS, () => {
@@ -101,7 +113,7 @@ export class Successor {
       cancel();
       child.removeAllListeners();
       this.#child = null;
-      logNotReplaced(log, reason ?? how);
+      this.#stay(reason ?? how);
       if (withdrawn !== null) void withdrawn.then(resume);
     };
     child.on("message", (message: { readonly reason?: unknown }) => {

@@ -58,7 +58,7 @@ const FAULTS = {
   },
 } as const;
 
-afterEach(() => cluster.end());
+afterEach(({ task }) => cluster.end({ keep: task.result?.state === "fail" }));
 
 describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl)", () => {
   it("go on writing whatever happens to the machine that has it, and lose nothing", LONG, async () => {
@@ -308,6 +308,23 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     }
   });
 
+  it("come back to a proxy whose new process could not start", LONG, async () => {
+    cluster = new AddressCluster();
+    await startWithHolder(["1", "2"], (machine) => machine === "1");
+    const file = join(cluster.folder, "hotspare.yaml");
+    const text = readFileSync(file, "utf8");
+    writeFileSync(file, `${text}\nunknown: 1\n`);
+    const [first] = events("1", "listening");
+    process.kill(first!.pid, "SIGUSR2");
+    await until(() => events("1", "not-replaced").length > 0, { everyMs: 50 });
+    writeFileSync(file, text);
+    await movedFrom("1");
+    expect(await cluster.settled()).toEqual(["2"]);
+    await cluster.signal("proxy", "2", "SIGTERM");
+    await cluster.written();
+    expect([await cluster.settled(), (await cluster.figures("check")).setbacks]).toEqual([["1"], {}]);
+  });
+
   it("notice nothing when a new process takes the place of its proxy", LONG, async () => {
     cluster = new AddressCluster();
     cluster.startAll();
@@ -317,9 +334,16 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
       const [holder = ""] = await cluster.settled();
       await cluster.written();
       const before = events(holder, "listening").length;
+      const signalledMs = Date.now();
       await cluster.signal("proxy", holder, "SIGUSR2");
       const [next, ...others] = events(holder, "listening").slice(before);
       assert(next !== undefined && others.length === 0, "one new process serves");
+      // It would lose each connection that it has accepted at the address.
+      const moves = MACHINES.flatMap(
+        (machine) => cluster.log("proxy", machine).match(/^.*because proxy-. stops.*$/gm) ?? [],
+      );
+      const times = moves.map((line) => (JSON.parse(line) as { time: number }).time);
+      expect(times.filter((time) => time >= signalledMs && time < next.time)).not.toEqual([]);
       await cluster.settled();
       await cluster.written();
       // The cluster ends only processes that it has started.
@@ -335,12 +359,12 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
 });
 
 /** Returns these lines of the log of a machine's proxy. */
-const events = (machine: string, event: string): readonly { readonly pid: number }[] =>
+const events = (machine: string, event: string): readonly { readonly pid: number; readonly time: number }[] =>
   cluster
     .log("proxy", machine)
     .split("\n")
     .filter((line) => line.includes(`"event":"${event}"`))
-    .map((line) => JSON.parse(line) as { readonly pid: number });
+    .map((line) => JSON.parse(line) as { readonly pid: number; readonly time: number });
 
 it.skipIf(noLan !== null)("doctor on a machine without a link names its own network first", LONG, async () => {
   cluster = new AddressCluster();

@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import { runProgram } from "../../chaos/run-program.ts";
+import { keepFolder } from "../../kept-folder.ts";
 import { MAIN } from "../../program.ts";
 import { root } from "../../source-code.ts";
 import { until } from "../../until.ts";
@@ -226,7 +227,7 @@ export class AddressCluster {
     );
     process.off("exit", this.#onExit);
     this.lan.remove();
-    if (keep) process.stderr.write(`the cluster's folder is kept: ${this.folder}\n`);
+    if (keep) process.stderr.write(`the cluster's folder is kept: ${keepFolder(this.folder)}\n`);
     else rmSync(this.folder, { recursive: true, force: true });
   }
 
