@@ -68,7 +68,7 @@ export class RequestScope {
       request: () => this.line,
       mayRepeat: () => !this.#mustNotRepeat && !SAFE_METHODS.has(request.method),
       isOver: () => raw.writableEnded || raw.destroyed,
-      onFirst: () => holdEnd(raw, this, (error, isLogged) => sendRawError(error, request, reply, isLogged)),
+      onFirst: () => holdEnd(raw, this, (error, isLogged) => this.failRaw(error, isLogged)),
     });
     this.#identity = identify(request.raw);
     this.#hash = this.#identity.key && !SAFE_METHODS.has(request.method) ? new RequestHash(request.raw) : null;
@@ -182,6 +182,11 @@ export class RequestScope {
   /** Replaces the answer if `error` is one that the application must not answer. */
   recordError(error: unknown): void {
     if (isHotspareError(error) && FINAL_CODES.has(error.code)) this.fail(error);
+  }
+
+  /** Answers on the connection itself, or breaks it if an answer has begun. */
+  failRaw(error: unknown, isLogged = false): void {
+    sendRawError(error, this.#request, this.#reply, isLogged);
   }
 
   /** Replaces the answer. An unknown outcome takes precedence over a certain failure. */

@@ -6,7 +6,6 @@
 import { Stream } from "node:stream";
 import type { FastifyReply } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
-import { sendRawError } from "../app-error.ts";
 import type { PoolCalls } from "./pool-calls.ts";
 
 interface HeldScope {
@@ -16,6 +15,7 @@ interface HeldScope {
   readonly headersOfHooks: object | null;
   hasSlipped: boolean;
   skipHandler(): () => void;
+  failRaw(error: unknown): void;
 }
 
 export interface Answer {
@@ -48,7 +48,7 @@ export function holdAnswer(reply: FastifyReply, scope: HeldScope, { payload, sen
     if (scope.hasThrown !== own.isError) return discard(payload);
     held.delete(reply);
     endSkipping();
-    if (reply.sent || reply.raw.headersSent) return giveUp(reply, payload, own.isError || slip !== null);
+    if (reply.sent || reply.raw.headersSent) return giveUp(reply, scope, payload, own.isError || slip !== null);
     restoreHead();
     if (!slip?.failure || own.isError) return send(null);
     discard(payload);
@@ -113,13 +113,13 @@ function setHead(reply: FastifyReply, status: number, headers: object): void {
 }
 
 /** The handler has answered on the connection itself. After an error that answer must not look complete. */
-function giveUp(reply: FastifyReply, payload: unknown, isError: boolean): void {
+function giveUp(reply: FastifyReply, scope: HeldScope, payload: unknown, isError: boolean): void {
   discard(payload);
   if (reply.sent) return;
   if (isError) return void reply.raw.destroy();
   if (payload === undefined) return;
   const twice = new Error("the handler has begun its answer on reply.raw, and has sent or returned another one");
-  sendRawError(twice, reply.request, reply, false);
+  scope.failRaw(twice);
 }
 
 export function discard(payload: unknown): void {
