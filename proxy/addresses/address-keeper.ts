@@ -49,17 +49,17 @@ import {
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
 import type { Service } from "./service-of.ts";
+import { SharedAddresses, type SharedAddressesOptions } from "./shared-addresses.ts";
 
 /** What floating addresses need from outside. */
-export interface AddressParts extends Pick<AddressMoversOptions, "inherited"> {
+export interface AddressParts
+  extends Pick<AddressMoversOptions, "inherited">, Pick<SharedAddressesOptions, "hasConnections"> {
   readonly datagrams: Datagrams;
   readonly keys: Pick<KeyRing, "signing" | "accepted">;
   /** Connects to the address helper of this machine. */
   readonly dialHelper: () => Socket;
   /** For commands that move addresses. */
   readonly env: Env;
-  /** Returns whether this machine has connections to that address of its own. */
-  readonly hasConnections: (address: string) => Promise<boolean>;
   /** Returns the hardware address of an interface of this machine; `null`: it has none. */
   readonly hardwareOf: (name: string) => string | null;
 }
@@ -83,8 +83,6 @@ const LEAVE_BY_COMMAND_MS = 10_000;
 const LATE_MS = 200;
 /** How many connections may wait to be accepted. Node.js accepts one in each turn of its event loop, or more. */
 const BACKLOG = 511;
-/** Between two looks at the connections to addresses that another proxy has taken over. */
-const LOOK_MS = 1000;
 
 export class AddressKeeper {
   readonly #options: AddressKeeperOptions;
@@ -103,16 +101,13 @@ export class AddressKeeper {
   #standsAside = false;
   /** It has given up addresses because it seems to be cut off, and still does. */
   #isCutOff = false;
-  /** Addresses that the helper can keep for the connections that there are. */
-  #shares: readonly SharedAddress[] = [];
-  /** Addresses that another proxy has by now, with connections here, and since when. */
-  readonly #finishing = new Map<string, number>();
-  #lookedMs = 0;
+  readonly #shared: SharedAddresses;
   #told: AddressMemory = new Map();
   readonly #waiting = new Set<() => void>();
 
   constructor(options: AddressKeeperOptions) {
     this.#options = options;
+    this.#shared = new SharedAddresses(options);
     this.#state = newHolderState(options.clock.monotonicMs());
   }
 
@@ -148,7 +143,7 @@ export class AddressKeeper {
   givenUp(): { readonly released: readonly string[]; readonly abandoned: readonly string[] } {
     // The helper resets the connections to the others.
     const routed = this.#addresses.filter(({ move }) => this.#isCutOff && move !== null);
-    return { released: this.#stops ? [] : [...this.#finishing.keys()], abandoned: routed.map(({ ip }) => bareIp(ip)) };
+    return { released: this.#stops ? [] : this.#shared.finishing, abandoned: routed.map(({ ip }) => bareIp(ip)) };
   }
 
   /**
@@ -186,35 +181,6 @@ export class AddressKeeper {
     else if (!this.#stops) [this.#handover, this.#departure] = [null, "none"];
   }
 
-  /** A stopping proxy ends with its last connection. One that is offline goes on, and gives the addresses up by then. */
-  #endFinished(): void {
-    const nowMs = this.#options.clock.monotonicMs();
-    if (this.#stops || this.#finishing.size === 0) return;
-    const { finishMs } = this.#options.config().takeover;
-    for (const [address, sinceMs] of this.#finishing) if (nowMs - sinceMs >= finishMs) this.#giveUp(address);
-    if (nowMs - this.#lookedMs < LOOK_MS) return;
-    this.#lookedMs = nowMs;
-    for (const [address, sinceMs] of this.#finishing)
-      if (nowMs - sinceMs >= LOOK_MS) void this.#giveUpUnused(address, sinceMs);
-  }
-
-  async #giveUpUnused(address: string, sinceMs: number): Promise<void> {
-    const isUsed = await this.#options.hasConnections(address);
-    if (!isUsed && !this.#stops && this.#finishing.get(address) === sinceMs) this.#giveUp(address);
-  }
-
-  #giveUp(address: string): void {
-    this.#endShare(address);
-    this.#tellMovers();
-    this.#send();
-  }
-
-  #endShare(address: string): void {
-    if (!this.#finishing.delete(address)) return;
-    this.#shares = this.#shares.filter((one) => one.address !== address);
-    this.#options.onRelease();
-  }
-
   async #handOver(): Promise<void> {
     if (this.#state.announced.size === 0) {
       this.#departure = "leaving";
@@ -227,12 +193,12 @@ export class AddressKeeper {
     const shared = (): readonly SharedAddress[] => sharedIn(this.#movers?.states(), claimed());
     await this.#until(() => shared().length === claimed().length, PREPARE_MS);
     if (this.#departure !== "prepared") return;
-    this.#shares = nameSuccessors(shared(), this.#state, this.#rules);
+    this.#shared.all = nameSuccessors(shared(), this.#state, this.#rules);
     this.#departure = "leaving";
     this.#tellOwn();
     this.#send();
     const hasCommand = this.#addresses.some(({ move }) => move !== null);
-    const limitMs = hasCommand ? LEAVE_BY_COMMAND_MS : leaveLimitMs(this.#shares, this.#state, this.#rules);
+    const limitMs = hasCommand ? LEAVE_BY_COMMAND_MS : leaveLimitMs(this.#shared.all, this.#state, this.#rules);
     await this.#until(() => this.#state.claims.size === 0, limitMs);
   }
 
@@ -280,7 +246,8 @@ export class AddressKeeper {
     this.#cancel = deadline(this.#options.clock, BEAT_MS, () => {
       this.#tick();
       this.#obey();
-      this.#endFinished();
+      // A stopping proxy keeps its addresses until it ends.
+      if (!this.#stops) this.#shared.endFinished(this.#options.config().takeover.finishMs);
       this.#tellOwn();
       this.#send();
       this.#tellMovers();
@@ -310,7 +277,7 @@ export class AddressKeeper {
       ready: this.#beats !== null && nowMs - this.#routedMs < READY_MS,
       routed: usedRouted,
       leaving: this.#departure === "leaving" || !accepts,
-      shares: this.#shares,
+      shares: this.#shared.all,
       able: this.#ips.filter((ip) => isUsable(states?.get(ip))),
       greeted: this.#movers?.greeted ?? [],
     };
@@ -328,12 +295,8 @@ export class AddressKeeper {
     const [nowMs, rules] = [this.#options.clock.monotonicMs(), this.#rules];
     this.#state = stepHolders(before, event, nowMs, rules);
     const { claims, rounds } = this.#state;
-    for (const address of before.claims.keys())
-      if (!claims.has(address) && this.#shares.some((one) => one.address === address)) {
-        this.#finishing.set(address, nowMs);
-        this.#options.onRelease();
-      }
-    for (const address of claims.keys()) this.#endShare(address);
+    for (const address of before.claims.keys()) if (!claims.has(address)) this.#shared.finish(address);
+    for (const address of claims.keys()) this.#shared.end(address);
     const wasCutOff = this.#isCutOff;
     this.#isCutOff = (wasCutOff || before.claims.size > 0) && isCutOff(this.#state, nowMs, rules);
     if (this.#isCutOff !== wasCutOff) this.#options.onRelease();
@@ -381,7 +344,7 @@ export class AddressKeeper {
 
   #modeOf(address: string): AddressMode {
     const { claims, announced } = this.#state;
-    if (this.#finishing.has(address)) return "finish";
+    if (this.#shared.finishing.includes(address)) return "finish";
     if (!claims.has(address)) return "watch";
     if (this.#departure !== "none") return "share";
     return claims.get(address) === 0 && !announced.has(address) ? "check" : "hold";
