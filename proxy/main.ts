@@ -35,7 +35,6 @@ import { MessageServer } from "../shared/wire/transport/message-server.ts";
 import { watchMembers } from "../shared/vault/members/watch-members.ts";
 import { vaultMarkOf } from "../shared/vault/vault-place.ts";
 import { addressHelperPath } from "./addresses/address-helper.ts";
-import { ownAddresses } from "../shared/net/this-machine.ts";
 import { hardwareOf } from "./addresses/hardware-of.ts";
 import { hasConnections } from "./addresses/has-connections.ts";
 import { orderCertificate } from "./certificates/order-certificate.ts";
@@ -130,7 +129,6 @@ export async function runProxy(
       dialHelper: () => dialPath(addressHelperPath(process.env, id)),
       hasConnections,
       hardwareOf,
-      ...(predecessor && { inherited: ownAddresses }),
     },
     ...(identity instanceof IssuedIdentity && {
       certificateParts: { secret, identity, readCa: (file) => readFile(file, "utf8"), order: orderCertificate },
@@ -194,7 +192,7 @@ export async function runProxy(
       );
       return { handles: new Map([...ofWorkers, ...listeners.open()]), copies: lent.map(({ handle }) => handle) };
     },
-    standAside: proxy.standAside,
+    setReloading: proxy.setReloading,
     withdraw: proxy.withdraw,
     resume: proxy.resume,
     start: startProgram,
@@ -225,7 +223,7 @@ export async function runProxy(
   members.stop();
   drills.stop();
   for (const trial of trials) trial.stop();
-  await proxy.stop();
+  await proxy.stop(isReplaced ? successor.sendAddresses : undefined);
   log.info({ event: "stopped" }, "the proxy has stopped");
   process.exit(0);
 }

@@ -38,7 +38,7 @@ export interface ProxyOptions {
   /** Reaches people when something needs them. Absent: this proxy tells nobody. */
   readonly people?: NotifierNetwork;
   /** The process with the same id that this one replaces. Absent: there is none. */
-  readonly predecessor?: Pick<Predecessor, "withdraw" | "gone">;
+  readonly predecessor?: Pick<Predecessor, "withdraw" | "addresses" | "ended">;
   /** Returns the ids of the accepted keys; the first one signs. */
   readonly keyIds: () => readonly string[];
   /** Returns what is wrong with its certificates. Default: nothing. */

@@ -9,6 +9,7 @@ import { reasonOf, unreachable } from "../shared/errors.ts";
 import { randomId, type BootId, type NodeId } from "../shared/ids.ts";
 import { poolDecisions } from "../shared/formats/revisions/decisions.ts";
 import type { AddressKeeper } from "./addresses/address-keeper.ts";
+import type { SendSnapshot } from "./addresses/keeper-snapshot.ts";
 import { isReady, serviceOf, type Service } from "./addresses/service-of.ts";
 import type { CertificateKeeper } from "./certificates/certificate-keeper.ts";
 import { openAddresses, openCertificates } from "./open-keepers.ts";
@@ -86,7 +87,6 @@ class ProxyNode {
   };
   #state: ProxyState;
   #stopped: Promise<void> | null = null;
-  #keepsAddresses = false;
 
   readonly #peers = (): readonly PeerProxy[] =>
     otherProxies(this.#state.gossip, this.#options.clock.monotonicMs(), this.#rules.gossip);
@@ -213,27 +213,28 @@ class ProxyNode {
   }
 
   async start(own: ProxyConfig): Promise<RunningProxy> {
+    const { predecessor } = this.#options;
     try {
       await this.#certificates?.open();
       const listen = await this.#traffic.listen(own.listen, own.http);
-      await this.#options.predecessor?.withdraw();
+      await predecessor?.withdraw();
       const { gossip, admin } = await this.#listeners.listen(own);
       this.#dispatch({ type: "tick" });
       this.#selfMonitor.start(this.#peers, this.#report);
       if (this.#options.actions) this.#measure();
       for (const part of [this.#notifier, this.#certificates]) if (part !== null) this.#run(part.run());
-      if (this.#options.predecessor === undefined) this.#keepAddresses();
-      else void this.#options.predecessor.gone.then(() => this.#keepAddresses());
+      if (predecessor === undefined) this.#keeper?.start();
+      else void predecessor.addresses.then((snapshot) => this.#keeper?.start(snapshot));
       return {
         addresses: { listen, admin, gossip },
         status: () => this.status(),
         configure: (status) => this.configure(status),
         publish: (event) => this.#publish(event),
-        standAside: async (isAside) => await this.#keeper?.standAside(isAside),
+        setReloading: (isReloading) => this.#keeper?.setReloading(isReloading),
         lend: () => this.#traffic.lend(),
         withdraw: () => this.#withdraw(),
         resume: () => this.#resume(own),
-        stop: () => this.stop(),
+        stop: this.stop,
       };
     } catch (error) {
       await this.stop();
@@ -276,13 +277,6 @@ class ProxyNode {
     this.#dispatch({ type: "configured" });
     this.#traffic.configure(this.#trafficSettings());
     this.#dispatch({ type: "own", own: this.#selfMonitor.state() });
-    if (this.#keepsAddresses) this.#keeper?.configure();
-  }
-
-  /** Floating addresses have one owner, so a new process waits until the one that it replaces has ended. */
-  #keepAddresses(): void {
-    if (this.#stopped !== null) return;
-    this.#keepsAddresses = true;
     this.#keeper?.configure();
   }
 
@@ -298,18 +292,18 @@ class ProxyNode {
     this.#transport.isOpen = true;
   }
 
-  stop(): Promise<void> {
-    return (this.#stopped ??= this.#stop());
-  }
+  readonly stop: RunningProxy["stop"] = (toSuccessor) => (this.#stopped ??= this.#stop(toSuccessor));
 
-  async #stop(): Promise<void> {
-    await this.#keeper?.leave();
+  async #stop(toSuccessor?: SendSnapshot): Promise<void> {
+    const passed = toSuccessor && this.#keeper?.passOn(toSuccessor);
+    if (toSuccessor === undefined) await this.#keeper?.leave();
+    const [graceMs, leaveMs] = stopTimes(this.#config, toSuccessor !== undefined);
     // Heartbeats continue until the last request has ended, because it may need a new primary.
-    await this.#traffic.stop(...stopTimes(this.#config, !this.#transport.isOpen));
+    await Promise.all([this.#traffic.stop(graceMs, leaveMs), this.#options.predecessor?.ended(graceMs), passed]);
     this.#stopping.abort(new Error("the proxy stops"));
     this.#wake.stop();
     this.#selfMonitor.stop();
-    this.#keeper?.close(!this.#transport.isOpen);
+    this.#keeper?.close();
     await this.#listeners.stop();
     this.#transport.close();
   }

@@ -1,5 +1,6 @@
 /** The interface of a running proxy. */
 import type { ConfigStatus } from "../shared/live-config/config-status.ts";
+import type { SendSnapshot } from "./addresses/keeper-snapshot.ts";
 import type { ChangeEvent } from "./core/change-events.ts";
 import type { ProxyStatus } from "./status/proxy-status.ts";
 import type { LentListener } from "./relay/traffic.ts";
@@ -17,10 +18,13 @@ export interface RunningProxy {
   readonly lend: () => Promise<readonly LentListener[]>;
   /** Leaves votes, orders, gossip and the admin listener to another process with the same id. Clients notice nothing. */
   readonly withdraw: () => Promise<void>;
-  /** Hands its floating addresses over and takes none, until it is called with `false`. */
-  readonly standAside: (isAside: boolean) => Promise<void>;
+  /** Tells the other proxies whether a new process starts. */
+  readonly setReloading: (isReloading: boolean) => void;
   /** Takes its place again after `withdraw`. */
   readonly resume: () => Promise<void>;
-  /** Stops accepting, waits for a limited time for requests in progress, and closes everything. Idempotent. */
-  readonly stop: () => Promise<void>;
+  /**
+   * Stops accepting, waits for a limited time for requests in progress, and closes everything. Idempotent.
+   * @param toSuccessor reaches the process that has replaced this one. Absent: floating addresses go to other proxies.
+   */
+  readonly stop: (toSuccessor?: SendSnapshot) => Promise<void>;
 }

@@ -66,6 +66,7 @@ export class AddressCommands {
   }
 
   tell(wanted: readonly WantedAddress[]): void {
+    if (this.#stopping.signal.aborted) return;
     for (const address of this.#runs.keys())
       if (!wanted.some(({ ip }) => bareIp(ip) === address)) this.#runs.delete(address);
     for (const { ip, move, mode, round, waits = false } of wanted) {

@@ -92,11 +92,22 @@ export class AddressHelper {
     if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted));
   }
 
-  /** The helper removes all addresses but `kept`. Those stay for a moment, until the next process of this proxy names them. */
-  close(kept: readonly WantedAddress[] = []): void {
+  /** Takes these states for the helper's answer. A new process begins with the last one that the old process got. */
+  presume(states: ReadonlyMap<string, string>): void {
+    this.#states = states;
+    [this.#silentMs, this.#countedMs] = [0, this.#options.clock.monotonicMs()];
+  }
+
+  /** The helper obeys its newest connection, so this process must make no further one. */
+  passOn(): void {
     this.#closed = true;
     this.#retry();
-    this.#socket?.end(lineOf(this.#number + 1, kept));
+  }
+
+  /** The helper removes all addresses, unless a new process has them. */
+  close(): void {
+    this.#socket?.end(this.#closed ? "" : lineOf(this.#number + 1, []));
+    this.passOn();
   }
 
   #connect(): void {
@@ -119,8 +130,7 @@ export class AddressHelper {
     if (last === undefined) return;
     this.#isOld = /^\d+ /.test(last);
     const items = last.slice(last.indexOf(" ") + 1).split(";");
-    this.#states = new Map(items.map((item) => [item.split(" ", 1)[0] ?? "", item.slice(item.indexOf(" ") + 1)]));
-    [this.#silentMs, this.#countedMs] = [0, this.#options.clock.monotonicMs()];
+    this.presume(new Map(items.map((item) => [item.split(" ", 1)[0] ?? "", item.slice(item.indexOf(" ") + 1)])));
     this.#options.onAnswer();
   }
 }

@@ -26,6 +26,7 @@ import {
 } from "../core/addresses/holder-state.ts";
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
+import { restoredState, snapshotOf } from "../core/addresses/holder-snapshot.ts";
 import { leaveLimitMs, nameSuccessors } from "../core/addresses/name-successors.ts";
 import {
   holdersOf,
@@ -37,7 +38,7 @@ import {
 } from "../core/addresses/step-holders.ts";
 import { witnessedBy } from "../core/addresses/witnesses.ts";
 import type { AddressMode, WantedAddress } from "./address-helper.ts";
-import { AddressMovers, type AddressMoversOptions } from "./address-movers.ts";
+import { AddressMovers } from "./address-movers.ts";
 import {
   addressStatuses,
   isUsable,
@@ -48,12 +49,12 @@ import {
 } from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
+import { OVERLAP_MS, presumedService, type KeeperSnapshot, type SendSnapshot } from "./keeper-snapshot.ts";
 import type { Service } from "./service-of.ts";
 import { SharedAddresses, type SharedAddressesOptions } from "./shared-addresses.ts";
 
 /** What floating addresses need from outside. */
-export interface AddressParts
-  extends Pick<AddressMoversOptions, "inherited">, Pick<SharedAddressesOptions, "hasConnections"> {
+export interface AddressParts extends Pick<SharedAddressesOptions, "hasConnections"> {
   readonly datagrams: Datagrams;
   readonly keys: Pick<KeyRing, "signing" | "accepted">;
   /** Connects to the address helper of this machine. */
@@ -98,7 +99,10 @@ export class AddressKeeper {
   /** `null`: this proxy keeps its addresses. */
   #handover: Promise<void> | null = null;
   #stops = false;
-  #standsAside = false;
+  #isReloading = false;
+  #decides = false;
+  /** Set for the first moments of a process that replaces another one. */
+  #inherited: KeeperSnapshot | null = null;
   /** It has given up addresses because it seems to be cut off, and still does. */
   #isCutOff = false;
   readonly #shared: SharedAddresses;
@@ -111,8 +115,17 @@ export class AddressKeeper {
     this.#state = newHolderState(options.clock.monotonicMs());
   }
 
+  /** Begins its work. @param snapshot from the process that this one replaces */
+  start(snapshot: KeeperSnapshot | null = null): void {
+    this.#decides = !this.#stops;
+    this.#inherited = snapshot;
+    if (snapshot !== null) this.#options.clock.after(OVERLAP_MS, () => (this.#inherited = null));
+    this.configure();
+  }
+
   /** Applies the present configuration. */
   configure(): void {
+    if (!this.#decides) return;
     this.#addresses = floatingAddresses(this.#options.config());
     if (this.#addresses.length === 0) return this.close();
     const names = new Set(this.#addresses.flatMap(({ on }) => on ?? []));
@@ -125,6 +138,7 @@ export class AddressKeeper {
       dial: this.#options.dialHelper,
       onAnswer: () => this.#onAnswer(),
     });
+    if (this.#inherited !== null) this.#restore(this.#inherited);
     void this.#listen();
     this.#tick();
   }
@@ -161,23 +175,48 @@ export class AddressKeeper {
     for (let turn = 0; turn < BACKLOG; turn += 1) await new Promise<void>((resolve) => void setImmediate(resolve));
   }
 
-  /** Hands all addresses over like a proxy that is offline, or takes part again. */
-  async standAside(isAside: boolean): Promise<void> {
-    this.#standsAside = isAside;
-    this.#obey();
-    await this.#handover;
+  setReloading(isReloading: boolean): void {
+    this.#isReloading = isReloading;
+    this.#send();
   }
 
-  close(isReplaced = false): void {
+  /** Leaves all decisions to a new process. Repeats its last words to proxies and helper, which soon prefer that one's. */
+  async passOn(send: SendSnapshot): Promise<void> {
+    const [beats, movers] = [this.#beats, this.#movers];
+    [this.#stops, this.#decides] = [true, false];
+    if (beats === null || movers === null) {
+      this.close();
+      return send(null);
+    }
+    send({ holders: snapshotOf(this.#state), beats: beats.passOn(), helper: movers.passOn() });
+    await sleep(this.#options.clock, OVERLAP_MS);
+    this.close();
+  }
+
+  close(): void {
     this.#cancel();
     this.#beats?.close();
-    this.#movers?.close(isReplaced);
+    this.#movers?.close();
     [this.#beats, this.#movers, this.#holders] = [null, null, new Map()];
+  }
+
+  #restore({ holders, helper }: KeeperSnapshot): void {
+    this.#state = restoredState(holders, this.#options.clock.monotonicMs());
+    this.#shared.all = holders.report.shares.filter(({ address }) => !this.#state.claims.has(address));
+    for (const { address } of this.#shared.all) this.#shared.finish(address);
+    this.#holders = holdersOf(this.#state, this.#state.seenMs, this.#rules);
+    this.#tellMovers();
+    if (helper !== null) this.#movers?.presume(new Map(helper));
+  }
+
+  #service(): Service {
+    const own = this.#options.service();
+    return this.#inherited === null ? own : presumedService(own, this.#inherited.holders.report);
   }
 
   /** An operator takes this proxy offline, or brings it back. */
   #obey(): void {
-    if (this.#standsAside || this.#options.service().offline) this.#handover ??= this.#handOver();
+    if (this.#service().offline) this.#handover ??= this.#handOver();
     else if (!this.#stops) [this.#handover, this.#departure] = [null, "none"];
   }
 
@@ -226,6 +265,7 @@ export class AddressKeeper {
       self,
       bootId,
       codec,
+      inherited: this.#inherited?.beats,
       datagrams,
       onBeat: (from, report) => this.#tell({ type: "beat", from, report }),
       onRefused: (proxy) => this.#tell({ type: "refused", proxy }),
@@ -245,7 +285,7 @@ export class AddressKeeper {
   #tick(): void {
     this.#cancel = deadline(this.#options.clock, BEAT_MS, () => {
       this.#tick();
-      this.#obey();
+      if (this.#decides) this.#obey();
       // A stopping proxy keeps its addresses until it ends.
       if (!this.#stops) this.#shared.endFinished(this.#options.config().takeover.finishMs);
       this.#tellOwn();
@@ -268,9 +308,8 @@ export class AddressKeeper {
   }
 
   #fitness(): HolderFitness {
-    const { clock, service } = this.#options;
-    const { accepts, someRouted, usedRouted, prospect } = service();
-    const nowMs = clock.monotonicMs();
+    const { accepts, someRouted, usedRouted, prospect } = this.#service();
+    const nowMs = this.#options.clock.monotonicMs();
     if (someRouted || prospect === "takeover") this.#routedMs = nowMs;
     const states = this.#movers?.states();
     return {
@@ -286,11 +325,11 @@ export class AddressKeeper {
   #tellOwn(): void {
     const members = membersOf(this.#state, this.#options.clock.monotonicMs(), this.#rules);
     this.#movers?.compareWith(members.filter(({ id }) => id !== this.#options.self));
-    this.#tell({ type: "own", fitness: this.#fitness(), ...this.#options.service() });
+    this.#tell({ type: "own", fitness: this.#fitness(), ...this.#service() });
   }
 
   #tell(event: HolderEvent): void {
-    if (this.#movers === null) return;
+    if (this.#movers === null || !this.#decides) return;
     const before = this.#state;
     const [nowMs, rules] = [this.#options.clock.monotonicMs(), this.#rules];
     this.#state = stepHolders(before, event, nowMs, rules);
@@ -326,8 +365,8 @@ export class AddressKeeper {
   #send(): void {
     const { clock, config } = this.#options;
     const unheard = unheardProxies(this.#state, clock.monotonicMs(), this.#rules);
-    const witnessed = witnessedBy(this.#state);
-    this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, witnessed }, config().proxies);
+    const more = { witnessed: witnessedBy(this.#state), reloads: this.#isReloading || this.#inherited !== null };
+    this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, ...more }, config().proxies);
   }
 
   #tellMovers(): void {
@@ -338,7 +377,6 @@ export class AddressKeeper {
       const waits = move !== null && mayMisleadRoute(this.#state, address);
       return { ip, on, move, mode: this.#modeOf(address), round: rounds.get(address) ?? 0, machine, waits };
     });
-    this.#movers?.disinherit(this.#holders.keys());
     this.#movers?.tell(wanted);
   }
 

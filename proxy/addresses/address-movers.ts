@@ -2,36 +2,26 @@
 import type { Socket } from "node:net";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { Member } from "../core/addresses/choose-holders.ts";
-import { LISTEN_MS } from "../core/addresses/holder-state.ts";
 import { isIsolated, nextSuspicions, type Suspicions } from "../core/addresses/isolation.ts";
-import { rivalOf } from "../status/address-status.ts";
 import { AddressCommands, type AddressCommandsOptions } from "./address-commands.ts";
 import { AddressHelper, type WantedAddress } from "./address-helper.ts";
+import type { KeeperSnapshot } from "./keeper-snapshot.ts";
 
 export interface AddressMoversOptions extends AddressCommandsOptions {
   /** Connects to the address helper. */
   readonly dial: () => Socket;
-  /** Returns the addresses of this machine, if this process replaces another one of its proxy. */
-  readonly inherited?: () => ReadonlySet<string>;
 }
-
-/** By then a new process has claimed what nobody else wants. */
-const INHERITED_MS = 2 * LISTEN_MS;
 
 export class AddressMovers {
   readonly #options: AddressMoversOptions;
   readonly #commands: AddressCommands;
   #helper: AddressHelper | null = null;
   #helped: readonly WantedAddress[] = [];
-  readonly #inherited: Set<string>;
-  readonly #beganMs: number;
   #suspicions: Suspicions = new Map();
 
   constructor(options: AddressMoversOptions) {
     this.#options = options;
     this.#commands = new AddressCommands(options);
-    this.#inherited = new Set(options.inherited?.());
-    this.#beganMs = options.clock.monotonicMs();
   }
 
   /** Returns the state of each address, in the words of the helper; `silent`: the helper does not answer. */
@@ -60,7 +50,7 @@ export class AddressMovers {
     this.#helped = helped;
     if (helped.length > 0) {
       this.#helper ??= new AddressHelper(this.#options);
-      this.#helper.tell(helped.map((one) => this.#withIsolated(this.#withInherited(one))));
+      this.#helper.tell(helped.map((one) => this.#withIsolated(one)));
     } else {
       this.#helper?.close();
       this.#helper = null;
@@ -68,14 +58,21 @@ export class AddressMovers {
     this.#commands.tell(wanted.filter(({ on }) => on === null));
   }
 
-  /** These have a holder. The machine may only have had them for the last connections of the process before. */
-  disinherit(addresses: Iterable<string>): void {
-    for (const address of addresses) this.#inherited.delete(address);
+  /** See `AddressHelper.presume`. */
+  presume(states: ReadonlyMap<string, string>): void {
+    this.#helper?.presume(states);
   }
 
-  /** `isReplaced`: the next process of this proxy gets the addresses that no other proxy has taken. */
-  close(isReplaced = false): void {
-    this.#helper?.close(this.#helped.filter(({ mode }) => isReplaced && mode === "share"));
+  /** Leaves the addresses to a new process, which runs the commands again. Returns the last answer of the helper. */
+  passOn(): KeeperSnapshot["helper"] {
+    this.#commands.close();
+    this.#helper?.passOn();
+    const states = this.#helper?.states();
+    return states ? [...states] : null;
+  }
+
+  close(): void {
+    this.#helper?.close();
     this.#commands.close();
   }
 
@@ -89,16 +86,5 @@ export class AddressMovers {
     const address = bareIp(wanted.ip);
     const stays = this.#isolated.includes(address) && this.#helper?.states()?.get(address) === "held";
     return stays && wanted.mode === "watch" ? { ...wanted, mode: "hold" } : wanted;
-  }
-
-  /** Keeps an address of the last process while this one still listens for other proxies. */
-  #withInherited(wanted: WantedAddress): WantedAddress {
-    const address = bareIp(wanted.ip);
-    if (!this.#inherited.has(address)) return wanted;
-    const isOver = this.#options.clock.monotonicMs() - this.#beganMs >= INHERITED_MS;
-    if (wanted.mode === "watch" && !isOver && rivalOf(this.states().get(address)) === null)
-      return { ...wanted, mode: "check" };
-    this.#inherited.delete(address);
-    return wanted;
   }
 }

@@ -26,6 +26,7 @@ const Beat = Type.Object({
   hardware: Type.Optional(Type.Array(Type.String())),
   greeted: Type.Optional(Type.Array(Type.String())),
   witnessed: Type.Optional(Type.Array(Type.String())),
+  reloads: Type.Optional(Type.Boolean()),
   unheard: Type.Optional(Type.Array(Type.String())),
 });
 

@@ -12,6 +12,8 @@ export interface BeatsOptions {
   readonly self: NodeId;
   readonly bootId: BootId;
   readonly codec: BeatCodec;
+  /** From the process that this one replaces. The other proxies take both for the same. */
+  readonly inherited?: BeatsSnapshot | undefined;
   readonly datagrams: Datagrams;
   readonly onBeat: (from: NodeId, report: HolderReport) => void;
   /** That proxy's machine answers, but its process does not run. */
@@ -25,7 +27,15 @@ interface Peer {
   readonly ended: readonly string[];
 }
 
+export interface BeatsSnapshot {
+  readonly boot: BootId;
+  readonly number: number;
+  readonly peers: readonly (readonly [string, Peer])[];
+}
+
 const MAX_ENDED = 16;
+/** More beats than an old process still sends, so that the first beat of the new one outdates them all. */
+const LEAD = 10_000;
 
 export class Beats {
   readonly #options: BeatsOptions;
@@ -37,7 +47,13 @@ export class Beats {
   #number = 0;
 
   constructor(options: BeatsOptions) {
-    this.#options = options;
+    const { boot = options.bootId, number = 0, peers = [] } = options.inherited ?? {};
+    this.#options = { ...options, bootId: boot };
+    this.#number = number;
+    for (const [id, peer] of peers) {
+      this.#peers.set(id, peer);
+      this.#boots.set(id, peer.boot);
+    }
   }
 
   /** @throws {HotspareError} HS_PORT_TAKEN */
@@ -54,6 +70,13 @@ export class Beats {
       this.#linkTo(to, gossip).send(codec.encode({ from, boot, number: this.#number, to, toBoot, ...report }));
     }
     for (const id of this.#links.keys()) if (!proxies.some((proxy) => proxy.id === id)) this.#unlink(id);
+  }
+
+  /** Frees the port for a new process. This one can still send. */
+  passOn(): BeatsSnapshot {
+    this.#port?.close();
+    this.#port = null;
+    return { boot: this.#options.bootId, number: this.#number + LEAD, peers: [...this.#peers] };
   }
 
   close(): void {

@@ -20,11 +20,9 @@ const REPLACED_LEAVE_MS = 5000;
 /** Nobody waits for the end of a process that another one has replaced, so long downloads and uploads may finish. */
 const REPLACED_GRACE_MS = 3_600_000;
 
-/** Returns the arguments of `Traffic.stop`. The next process waits for the floating addresses of this one. */
-export function stopTimes({ takeover, addresses }: Config, isReplaced: boolean): [graceMs: number, leaveMs?: number] {
-  if (!isReplaced) return [takeover.finishMs];
-  return [addresses.length > 0 ? takeover.finishMs : REPLACED_GRACE_MS, REPLACED_LEAVE_MS];
-}
+/** Returns the arguments of `Traffic.stop`. */
+export const stopTimes = ({ takeover }: Config, isReplaced: boolean): [graceMs: number, leaveMs?: number] =>
+  isReplaced ? [REPLACED_GRACE_MS, REPLACED_LEAVE_MS] : [takeover.finishMs];
 
 /** The settings that may change while it runs. */
 export interface TrafficSettings {

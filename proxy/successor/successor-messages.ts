@@ -2,6 +2,7 @@
  * What a proxy and the process that replaces it say to each other, over the IPC channel of Node.js. The two may be of
  * different versions: both ignore what they do not know.
  */
+import type { KeeperSnapshot } from "../addresses/keeper-snapshot.ts";
 
 /** From the new process. */
 export type FromSuccessor =
@@ -12,10 +13,12 @@ export type FromSuccessor =
   /** It cannot serve, and ends. */
   | { readonly type: "failed"; readonly reason: string };
 
-/** To the new process: the old one takes part in no decision any more. */
-export interface ToSuccessor {
-  readonly type: "proceed";
-}
+/** To the new process. */
+export type ToSuccessor =
+  /** The old one has left votes, orders and gossip. */
+  | { readonly type: "proceed" }
+  /** It decides no more on floating addresses. This is the answer to `serving`. */
+  | { readonly type: "addresses"; readonly snapshot: KeeperSnapshot | null };
 
 /** Environment variable with the `ListenerFds` for the new process, as JSON. */
 export const LISTENERS = "HOTSPARE_LISTENERS";

@@ -9,6 +9,7 @@ import { deadline } from "../../shared/deadline.ts";
 import { reasonOf } from "../../shared/errors.ts";
 import type { Log } from "../../shared/log.ts";
 import type { ListenerHandle } from "../../shared/net/sockets.ts";
+import type { SendSnapshot } from "../addresses/keeper-snapshot.ts";
 import { logNotReplaced, logReplacing } from "../admin/log-event.ts";
 import { LISTENERS, typeOf, type ToSuccessor } from "./successor-messages.ts";
 
@@ -18,11 +19,8 @@ export interface SuccessorOptions {
   /** Returns why no process can take the place of this one; `null`: one can. */
   readonly obstacle: () => string | null;
   readonly listeners: () => Promise<OpenListeners>;
-  /**
-   * Hands the floating addresses over, or takes part again. They leave this machine when this process ends, so the new one
-   * must never accept a connection to them.
-   */
-  readonly standAside: (isAside: boolean) => Promise<void>;
+  /** Tells the other proxies whether a new process starts. */
+  readonly setReloading: (isReloading: boolean) => void;
   /** Takes part in no decision of the cluster from now on. */
   readonly withdraw: () => Promise<void>;
   /** Does so again. */
@@ -61,19 +59,21 @@ export class Successor {
 
   /** Starts the new process. Does nothing while one starts. */
   async start(): Promise<void> {
-    const { log, obstacle, listeners, standAside } = this.#options;
+    const { log, obstacle, listeners, setReloading } = this.#options;
     if (this.#child !== null || this.#isStarting) return;
     const reason = obstacle();
     if (reason !== null) return logNotReplaced(log, reason);
     logReplacing(log);
     this.#isStarting = true;
-    await standAside(true);
-    if (this.#isCancelled) return;
+    setReloading(true);
     const { handles, copies } = await listeners();
     this.#isStarting = false;
     if (!this.#isCancelled) this.#startWith(handles);
     for (const copy of copies) copy.close();
   }
+
+  readonly sendAddresses: SendSnapshot = (snapshot) =>
+    void this.#child?.send({ type: "addresses", snapshot } satisfies ToSuccessor, () => undefined);
 
   /** This process stops, so that no other one may take its place. */
   cancel(): void {
@@ -98,7 +98,7 @@ export class Successor {
 
   #stay(reason: string): void {
     logNotReplaced(this.#options.log, reason);
-    void this.#options.standAside(false);
+    this.#options.setReloading(false);
   }
 
   #follow(child: ChildProcess): void {

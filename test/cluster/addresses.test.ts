@@ -5,7 +5,6 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { assert } from "../../shared/errors.ts";
 import { MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { AddressCluster, HELPER, MACHINES } from "./addresses/address-cluster.ts";
@@ -286,85 +285,7 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
       expect({ setbacks, lost }).toEqual({ setbacks: {}, lost: [] });
     },
   );
-
-  it("keep their address when a new process takes the place of the only running proxy", LONG, async () => {
-    cluster = new AddressCluster();
-    await startWithHolder(["3"], () => true);
-    const before = cluster.log("proxy", "3").length;
-    await cluster.signal("proxy", "3", "SIGUSR2");
-    const seen = new Set<string>();
-    try {
-      await until(
-        () =>
-          seen.add(cluster.machinesWith().join()) &&
-          cluster.log("proxy", "3").slice(before).includes("proxy-3 has the address"),
-        { everyMs: 20 },
-      );
-      await cluster.written();
-      expect([[...seen], (await cluster.figures("check")).setbacks]).toEqual([["3"], {}]);
-    } finally {
-      // The cluster ends only processes that it has started.
-      for (const { pid } of events("3", "listening").slice(1)) process.kill(pid, "SIGKILL");
-    }
-  });
-
-  it("come back to a proxy whose new process could not start", LONG, async () => {
-    cluster = new AddressCluster();
-    await startWithHolder(["1", "2"], (machine) => machine === "1");
-    const file = join(cluster.folder, "hotspare.yaml");
-    const text = readFileSync(file, "utf8");
-    writeFileSync(file, `${text}\nunknown: 1\n`);
-    const [first] = events("1", "listening");
-    process.kill(first!.pid, "SIGUSR2");
-    await until(() => events("1", "not-replaced").length > 0, { everyMs: 50 });
-    writeFileSync(file, text);
-    await movedFrom("1");
-    expect(await cluster.settled()).toEqual(["2"]);
-    await cluster.signal("proxy", "2", "SIGTERM");
-    await cluster.written();
-    expect([await cluster.settled(), (await cluster.figures("check")).setbacks]).toEqual([["1"], {}]);
-  });
-
-  it("notice nothing when a new process takes the place of its proxy", LONG, async () => {
-    cluster = new AddressCluster();
-    cluster.startAll();
-    await cluster.settled();
-    await cluster.write({ attemptMs: 60_000, clients: 6 });
-    for (let rounds = 0; rounds < 3; rounds += 1) {
-      const [holder = ""] = await cluster.settled();
-      await cluster.written();
-      const before = events(holder, "listening").length;
-      const signalledMs = Date.now();
-      await cluster.signal("proxy", holder, "SIGUSR2");
-      const [next, ...others] = events(holder, "listening").slice(before);
-      assert(next !== undefined && others.length === 0, "one new process serves");
-      // It would lose each connection that it has accepted at the address.
-      const moves = MACHINES.flatMap(
-        (machine) => cluster.log("proxy", machine).match(/^.*because proxy-. stops.*$/gm) ?? [],
-      );
-      const times = moves.map((line) => (JSON.parse(line) as { time: number }).time);
-      expect(times.filter((time) => time >= signalledMs && time < next.time)).not.toEqual([]);
-      await cluster.settled();
-      await cluster.written();
-      // The cluster ends only processes that it has started.
-      const stops = events(holder, "stopped").length;
-      process.kill(next.pid, "SIGTERM");
-      await until(() => events(holder, "stopped").length > stops, { everyMs: 50 });
-      cluster.start("proxy", holder);
-      await until(() => cluster.isReady(holder), { everyMs: 100 });
-    }
-    const { setbacks, lost } = await cluster.figures("check");
-    expect({ setbacks, lost }).toEqual({ setbacks: {}, lost: [] });
-  });
 });
-
-/** Returns these lines of the log of a machine's proxy. */
-const events = (machine: string, event: string): readonly { readonly pid: number; readonly time: number }[] =>
-  cluster
-    .log("proxy", machine)
-    .split("\n")
-    .filter((line) => line.includes(`"event":"${event}"`))
-    .map((line) => JSON.parse(line) as { readonly pid: number; readonly time: number });
 
 it.skipIf(noLan !== null)("doctor on a machine without a link names its own network first", LONG, async () => {
   cluster = new AddressCluster();

@@ -42,7 +42,7 @@ export function proxyCommand(command: Command, context: CommandContext): void {
             : `systemctl restart hotspare-${kind}@${node}`,
       };
       const makeDrill: DrillTimerOptions["make"] = async (due) => await (await (loading ??= load())).drill(id, due);
-      const predecessor = takePredecessor(context.env, process);
+      const predecessor = takePredecessor(context.env, process, context.clock);
       try {
         const own = await nodeConfig(config, context);
         // The predecessor has looked.

@@ -89,6 +89,8 @@ export interface HolderReport extends HolderFitness {
   readonly unheard?: readonly string[];
   /** Addresses whose holders it hears, and finds fit. Absent: an older proxy. */
   readonly witnessed?: readonly string[];
+  /** A new process takes its place, so its beats may be late, and its port is closed for a moment. */
+  readonly reloads?: boolean;
 }
 
 export interface Passing {
@@ -207,7 +209,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
 export function silentLimitMs(peer: HolderPeer): number {
   const { gapMs, slackMs, isRefused, report, heardMs, routedMs, movedMs = routedMs } = peer;
   if (isRefused) return REFUSED_MS;
-  const mayBeBusy = !report.routed || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
+  const mayBeBusy = !report.routed || report.reloads === true || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
   return slackMs + (mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
 }
 

@@ -203,7 +203,7 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
         : state;
     case "refused": {
       const peer = state.peers.get(event.proxy);
-      if (peer === undefined) return state;
+      if (peer === undefined || peer.report.reloads === true) return state;
       return { ...state, peers: new Map(state.peers).set(event.proxy, { ...peer, isRefused: true }) };
     }
     case "announced": {

@@ -128,7 +128,6 @@ export class AddressCluster {
     child.kill(signal);
     if (signal === "SIGSTOP" || signal === "SIGCONT") return;
     await ended;
-    this.#running.delete(`${part} ${machine}`);
   }
 
   /** Returns the machines that have the address now. */
@@ -240,6 +239,7 @@ export class AddressCluster {
     });
     closeSync(log);
     this.#running.set(name, child);
+    child.once("exit", () => this.#running.get(name) === child && this.#running.delete(name));
     return child;
   }
 

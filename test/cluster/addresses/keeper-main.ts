@@ -53,7 +53,7 @@ function start(): AddressKeeper {
     onEvent: () => undefined,
     onRelease: () => undefined,
   });
-  keeper.configure();
+  keeper.start();
   return keeper;
 }
 

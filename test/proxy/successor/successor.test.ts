@@ -9,7 +9,7 @@ import { until } from "../../until.ts";
 /** Starts a process that runs `script`, and returns what happens to the old one. */
 function replaceBy(script: string, program = process.execPath) {
   const happened: string[] = [];
-  const aside: boolean[] = [];
+  const reloading: boolean[] = [];
   const note = (what: string) => () => {
     happened.push(what);
     return Promise.resolve();
@@ -19,14 +19,14 @@ function replaceBy(script: string, program = process.execPath) {
     log: { ...silentLog, error: (fields) => void happened.push((fields as { readonly reason: string }).reason) },
     obstacle: () => null,
     listeners: () => Promise.resolve({ handles: new Map(), copies: [] }),
-    standAside: (isAside) => Promise.resolve(void aside.push(isAside)),
+    setReloading: (isReloading) => void reloading.push(isReloading),
     withdraw: note("withdraws"),
     resume: note("resumes"),
     start: (_, env) => spawn(program, ["-e", script], { stdio: ["ignore", "ignore", "ignore", "ipc"], env }),
   });
   void successor.serving.then(note("is replaced"));
   void successor.start();
-  return { successor, happened, aside };
+  return { successor, happened, reloading };
 }
 
 const PREPARED = 'process.send({ type: "prepared" });';
@@ -48,10 +48,10 @@ describe("a proxy continues as before if its replacement process", () => {
       ["withdraws", "it ended with exit code 4", "resumes"],
     ],
   ])("%s", async (_, script, program, expected) => {
-    const { happened, aside } = replaceBy(script, program);
+    const { happened, reloading } = replaceBy(script, program);
     await until(() => happened.length === expected.length);
     expect(happened).toEqual(expected);
-    expect(aside).toEqual([true, false]);
+    expect(reloading).toEqual([true, false]);
   });
 });
 
