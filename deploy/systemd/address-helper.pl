@@ -286,7 +286,7 @@ sub work {
     if ($address->{renewal} <= $now) {
         $address->{renewal} = $now + RENEWAL;
         # The routes to the clients have gone with the machine's own address, as at the end of a DHCP lease.
-        if ($address->{is_guest} && !grep { is_around($address, $_) } addresses_beside($address)) {
+        if (is_stranded($address)) {
             drop($address);
             return fail_with($address, "failed:$address->{on} has lost its own address in this network");
         }
@@ -299,6 +299,11 @@ sub work {
         $address->{announcement} = $now + $address->{gap};
         $address->{gap} = 2 * $address->{gap} < LAST_GAP ? 2 * $address->{gap} : LAST_GAP;
     }
+}
+
+sub is_stranded {
+    my ($address) = @_;
+    return $address->{is_guest} && !grep { is_around($address, $_) } addresses_beside($address);
 }
 
 sub hold {
@@ -346,7 +351,8 @@ sub state_of {
     return $address->{problem} if has_problem($address);
     return 'owned' if is_owned($address);
     # The last problem stays known while it is tried again, or another machine tries.
-    my $last = defined $address->{problem} && now() - $address->{since} < FORGOTTEN ? ":$address->{problem}" : '';
+    delete $address->{problem} if defined $address->{problem} && now() - $address->{since} >= FORGOTTEN && !is_stranded($address);
+    my $last = defined $address->{problem} ? ":$address->{problem}" : '';
     return (defined $address->{checking} ? 'checking' : 'free') . $last;
 }
 

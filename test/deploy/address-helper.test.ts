@@ -195,6 +195,24 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
     await until(() => behind(ip) === hardwareOf("second"));
   });
 
+  it("names the loss of the machine's own address until that is back", async () => {
+    const [[, ip, mask]] = IPS;
+    const one = machine(first);
+    const own = (action: string) => lan.run("first", "ip", "addr", action, `${lan.address("first")}/24`, "dev", "eth0");
+    one.want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
+    await one.says(ip, "held");
+    own("del");
+    await one.says(ip, /^failed/);
+    one.want(`${ip}${mask} eth0 watch 1 0.0.0.0`);
+    // By then the helper has forgotten any other problem.
+    const last = one.answers + 13_000 / BETWEEN_MS;
+    await until(() => one.answers > last);
+    const said = one.detail(ip);
+    own("add");
+    expect(said).toContain("has lost its own address");
+    await one.says(ip, "free");
+  });
+
   it.each(IPS)("takes no address for the first time that another machine has (%s)", async (_, ip, mask) => {
     machine(second).want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
     await machine(second).says(ip, "held");
