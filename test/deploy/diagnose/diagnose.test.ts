@@ -1016,3 +1016,9 @@ test("the doctor lets the holder of an address renew its expired certificate fir
   const lines = diagnose({ ...expired, tls, status: { ...expired.status, addresses } });
   expect(lines.map(({ mend }) => mend)).toContainEqual(expect.stringContaining("or first on that of proxy-2"));
 });
+
+test("the doctor does not advise to remove a pool that another copy of the configuration has", () => {
+  const differences = new Map([["proxy-2", [{ key: "pools[shop]", runs: "there", file: "not there" }]]]);
+  const lines = diagnose({ ...vaultIs({ unconfigured: [LOST] }), differences });
+  expect(JSON.stringify(lines)).not.toContain("no configuration has");
+});

@@ -102,7 +102,7 @@ const isBelow = (key: string, path: string): boolean =>
   key.startsWith(path) && /^([.[]|$)/.test(key.slice(path.length));
 
 /** Returns the pools that only the other copy has, and those that only the file here has. */
-function poolsOf({ differences }: RunningCopy): {
+export function poolsOf({ differences }: Pick<RunningCopy, "differences">): {
   readonly missing: readonly string[];
   readonly added: readonly string[];
 } {

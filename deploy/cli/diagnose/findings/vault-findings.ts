@@ -20,6 +20,7 @@ import {
   lastingError,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
+import { poolsOf } from "./odd-copy.ts";
 import { viewLines } from "./view-lines.ts";
 
 type Seen = Extract<VaultFacts, { seen: true }>;
@@ -57,9 +58,12 @@ export function vaultFindings(facts: DoctorFacts): readonly FindingLine[] {
 
 /** Pools without data are one finding, so that the others can be seen among them. */
 function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly FindingLine[] {
-  const idle = vault.unconfigured.filter(({ hasData }) => !hasData);
+  // The finding on the copies of the configuration names these, and nobody may remove them.
+  const elsewhere = new Set([...facts.differences.values()].flatMap((differences) => poolsOf({ differences }).missing));
+  const lost = vault.unconfigured.filter(({ pool }) => !elsewhere.has(pool));
+  const idle = lost.filter(({ hasData }) => !hasData);
   const isOne = idle.length > 1 && isFolder(facts.config.vault.directory);
-  const single = isOne ? vault.unconfigured.filter(({ hasData }) => hasData) : vault.unconfigured;
+  const single = isOne ? lost.filter(({ hasData }) => hasData) : lost;
   const names = idle.map(({ pool }) => pool).join(", ");
   const text = `the vault has at least ${idle.length} pools that no configuration has, and to which no client has written: ${names}`;
   return [
