@@ -26,7 +26,7 @@ export interface AddressRival {
 
 export function rivalText({ proxy, hardware, other }: AddressRival): string {
   if (other !== undefined)
-    return `the machine of ${other} uses it besides ${proxy}, because the two do not hear each other`;
+    return `the machine of ${other} uses it besides ${proxy}, or did so a few seconds ago, because the two do not hear each other`;
   const which = hardware === null ? "and hotspare doctor there says which" : `with the hardware address ${hardware}`;
   return `another machine uses it besides ${proxy}, ${which}`;
 }

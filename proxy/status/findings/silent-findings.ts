@@ -77,7 +77,9 @@ function startHost({ id, reason, version }: HostStatus, { startCommand }: Around
 
 /** Reasons of a host that needs no start. */
 const RUNS: Readonly<Record<string, string>> = {
-  "data-unreachable": "It runs, but they cannot connect to its address for requests. A firewall may be in the way.",
+  "data-unreachable":
+    "It runs, but they cannot connect to its address for requests. A firewall may be in the way, or its application hangs, which its log says.",
+  invalid: "Something answers at its address, but not as this host. Another program may have its port.",
   rejected: "It runs, but it and the proxies reject one another. Look at its certificate, its secret and its clock.",
 };
 
@@ -87,5 +89,7 @@ function whyStart({ reason, version }: Pick<HostStatus, "reason" | "version">): 
   if (reason === "stopping")
     return "It was told to stop, and finishes its last requests first. A supervisor may start it by itself. Otherwise, on its machine:";
   if (reason === "missed") return "It does not answer at all: look for its machine and its network first. Then, on it:";
+  if (reason === "hung")
+    return "Its process runs, but hangs. Its log says where. End that process. Then, on its machine:";
   return "Its machine answers, its process has ended. A supervisor may start it by itself. Otherwise, on it:";
 }

@@ -94,6 +94,15 @@ describe("the status page begins with", () => {
     ]);
   });
 
+  test.each(["hung", "invalid", "refused"])(
+    "an ended process only for a host that refuses connections: %s",
+    (reason) => {
+      const status = statusOf(followed().dead(C));
+      const hosts = status.hosts.map((host) => (host.id === C ? { ...host, reason } : host));
+      expect(JSON.stringify(findings({ ...status, hosts })).includes("has ended")).toBe(reason === "refused");
+    },
+  );
+
   test("the lost standby while everything is served, and how to start it", () => {
     const finding = first(followed().dead(C));
     expect(finding).toMatchObject({ tone: "warn", headline: "host-c does not answer; everything is served." });
