@@ -1,5 +1,5 @@
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
-import { nearestPlace, placeInApplication } from "../../shared/runtime/application-place.ts";
+import { libraryOf, nearestPlace, placeInApplication } from "../../shared/runtime/application-place.ts";
 
 /** Exit code of a host that a supervisor is to start again: what the application needs may come. */
 export const MAY_PASS = { exit: 69 } as const;
@@ -20,7 +20,7 @@ function reasonWithPlace(error: unknown): string {
     return "its function, or a plugin that it registers, did not end in time. A plugin with a third parameter must call it, as done(), and none may await app.ready()";
   // Hotspare throws an error of its own because of what the application does.
   const placeOf = isHotspareError(error) ? nearestPlace : placeInApplication;
-  const place = error instanceof SyntaxError ? null : placeOf(error);
+  const place = error instanceof SyntaxError ? null : (placeOf(error) ?? libraryOf(error));
   return place === null ? reasonOf(error) : `${reasonOf(error)} (${place})`;
 }
 

@@ -25,6 +25,13 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
+/** Names the package whose code has thrown, such as a plugin; `null`: none has. */
+export function libraryOf(error: unknown): string | null {
+  const [place = ""] = placesOf(error);
+  const [, name] = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(place) ?? [];
+  return name === undefined || isOwn(place) ? null : `thrown by ${name}`;
+}
+
 /** Such an error may be Hotspare's, and then another host should serve. */
 const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
 
