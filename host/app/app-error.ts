@@ -82,8 +82,11 @@ export function logLateFailure(payload: unknown, request: FastifyRequest, { raw 
     // A client that left has ended the stream itself.
     if (raw.headersSent && !raw.destroyed) logFailure(request, error, error);
   });
-  if (!payload.readableObjectMode) return;
-  // A pipe destroys the answer without an event if a part is neither text nor bytes.
+}
+
+/** A pipe destroys the answer without an event if a part is neither text nor bytes. */
+export function logPipedObjects(source: Readable, request: FastifyRequest, { raw }: FastifyReply): void {
+  if (!source.readableObjectMode) return;
   raw.once("close", () => {
     if (raw.errored instanceof TypeError) logFailure(request, raw.errored, raw.errored);
   });

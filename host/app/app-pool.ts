@@ -44,6 +44,10 @@ export class AppPool implements Pool {
     this.#watch = watch;
     this.#log = log;
     this.#files = files === null || watch === null ? files : watchedFiles(files, watch.background, watch.slips.files);
+    // For `const { write } = pool`.
+    this.write = this.write.bind(this);
+    this.read = this.read.bind(this);
+    this.on = this.on.bind(this);
   }
 
   get id(): string {
@@ -79,7 +83,7 @@ export class AppPool implements Pool {
     if (this.#watch === null) return this.#write(from, nameOrRun, namedRun);
     const { slips } = this.#watch;
     const trace = traceCall(WRITE);
-    const run = (): Promise<WriteResult<T>> => this.#write(from, nameOrRun, namedRun);
+    const run = (): Promise<WriteResult<T>> => this.#write(from, nameOrRun, namedRun, trace);
     const outer = CheckedDbs.present;
     if (outer?.isWrite === true) {
       slips.nested(placeOfCall(trace, null), outer.request);
@@ -128,6 +132,7 @@ export class AppPool implements Pool {
     from: FastifyRequest | string | null,
     nameOrRun: string | WriteRun<T>,
     namedRun?: WriteRun<T>,
+    trace: CallTrace | null = null,
   ): Promise<WriteResult<T>> {
     const name = typeof nameOrRun === "string" ? nameOrRun : null;
     const given = typeof nameOrRun === "function" ? nameOrRun : namedRun;
@@ -139,7 +144,7 @@ export class AppPool implements Pool {
     // Without its name, each write of a loop would count as a repetition of the first.
     if (typeof nameOrRun === "number" || typeof nameOrRun === "bigint")
       throw misuse("a name is a text: pass String(id)");
-    const run = this.#checked(given, { isWrite: true, request: this.#lineOf(from) });
+    const run = this.#checked(given, { isWrite: true, trace, request: this.#lineOf(from) });
     this.#checkOpen();
     const origin = NO_REQUEST;
     if (from === null) return resultOf<T>(await this.#access.write({ key: null, run, origin }));

@@ -289,7 +289,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope !== null && reply.statusCode < 400) slips.succeeded(scope.calls, request);
-    if (scope === null || (!scope.mustWait && !isHeld(reply))) return done(null, finish());
+    if (scope === null || (!scope.mustWait && !scope.mayHaveSlipped && !isHeld(reply))) return done(null, finish());
     // An answer from inside the function of a call must wait for it, whether or not an `await` is there.
     if (!scope.hasThrown && CheckedDbs.present === null) slips.waited(scope.calls.open, request);
     holdAnswer(reply, scope, { payload, send: (error) => (error === null ? done(null, finish()) : done(error)) });

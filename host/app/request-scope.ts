@@ -12,7 +12,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
-import { logFailure, sendRawError } from "./app-error.ts";
+import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
@@ -63,15 +63,20 @@ export class RequestScope {
     const { raw } = reply;
     // Without a listener, bytes after the end of the answer would end the process.
     raw.on("error", (error) => logFailure(request, error, error));
+    raw.once("pipe", (source) => logPipedObjects(source, request, reply));
+    const hold = (): void => holdEnd(raw, this, (error, isLogged) => this.failRaw(error, isLogged));
+    const isSafe = SAFE_METHODS.has(request.method);
+    // In `raw.end(pool.write(…))` JavaScript looks `end` up before the first call.
+    if (!isSafe) hold();
     this.calls = new PoolCalls({
       tell,
       request: () => this.line,
-      mayRepeat: () => !this.#mustNotRepeat && !SAFE_METHODS.has(request.method),
+      mayRepeat: () => !this.#mustNotRepeat && !isSafe,
       isOver: () => raw.writableEnded || raw.destroyed,
-      onFirst: () => holdEnd(raw, this, (error, isLogged) => this.failRaw(error, isLogged)),
+      ...(isSafe && { onFirst: hold }),
     });
     this.#identity = identify(request.raw);
-    this.#hash = this.#identity.key && !SAFE_METHODS.has(request.method) ? new RequestHash(request.raw) : null;
+    this.#hash = this.#identity.key && !isSafe ? new RequestHash(request.raw) : null;
   }
 
   get consistency(): Consistency {
@@ -99,6 +104,12 @@ export class RequestScope {
    */
   get mustWait(): boolean {
     return this.#failure === null && !this.calls.isQuiet;
+  }
+
+  /** Whether a handler reports success without a write. A helper without `await` may have thrown, which Node.js says in the next turn. */
+  get mayHaveSlipped(): boolean {
+    const isSuccess = this.headersOfHooks !== null && this.#failure === null && this.#reply.statusCode < 400;
+    return isSuccess && this.calls.forgives && !this.calls.hasWritten && !SAFE_METHODS.has(this.#request.method);
   }
 
   /** Whether the log needs no line for what the handler throws: it has one, or the error only follows from a takeover. */

@@ -3,7 +3,7 @@
  * which overwrites what was there. Makes a function fail whose statements fail or wait in a promise.
  */
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
-import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
+import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { InnerPromises } from "./inner-promises.ts";
@@ -11,6 +11,8 @@ import type { SlipLog } from "./slip-log.ts";
 import { noteError } from "./unhandled-failures.ts";
 
 export interface DbUse {
+  /** The call of `pool.write`. */
+  readonly trace?: CallTrace | null;
   readonly isWrite: boolean;
   /** Method and path; `null`: the call has no request. */
   readonly request: string | null;
@@ -87,6 +89,7 @@ export class CheckedDbs {
     const { toJSON } = (value ?? {}) as { readonly toJSON?: unknown };
     if (toJSON === refuseStatement) refuseStatement();
     if (toJSON === refuseIterator) refuseIterator();
+    if (use.trace && typeof value === "function") this.#slips.uncalled(placeOfCall(use.trace, null), use.request);
     use.isDone = !(value instanceof Promise);
     return value;
   }

@@ -82,6 +82,12 @@ export class SlipLog {
     if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
   }
 
+  /** No error, because the write may have done its work before. */
+  uncalled(place: string | null, request: string | null): void {
+    const reason = "the function of pool.write has returned a function. Call that one, as in run(…)";
+    if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
+  }
+
   /** No error, because the write may be one that can be repeated. */
   keyless(place: string | null, request: string | null): void {
     const reason = "pass the request to pool.write in place of null";

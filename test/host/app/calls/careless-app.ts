@@ -139,6 +139,20 @@ export default (async (app, { pool }) => {
     return { b: 1 };
   });
   app.post("/stream-of-rows", async () => Readable.from([{ id: 1 }]));
+  app.post("/piped-rows", (_request, { raw }) => void Readable.from([{ id: 1 }]).pipe(raw));
+  app.post("/write-in-end", (request, { raw }) => void raw.end(JSON.stringify(pool.write(request, bad))));
+  app.post("/without-body", async (request) => {
+    const saveBody = async () => await pool.write(request, add((request.body as { name: string }).name));
+    void saveBody();
+    return "saved";
+  });
+  app.post("/destructured", async (request) => {
+    // oxlint-disable-next-line typescript/unbound-method -- the slip
+    const { write, read } = pool;
+    await write(request, add("destructured"));
+    return await read(request, () => "ok");
+  });
+  app.post("/uncalled", (request) => pool.write(request, () => add("uncalled")));
   app.post("/promised-end", (request, { raw }) => {
     const text = pool.read(request, () => "text");
     raw.end(text);

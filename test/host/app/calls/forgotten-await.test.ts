@@ -111,9 +111,27 @@ it.each([
   ["/begun-twice/good", /has begun its answer on reply.raw/],
   ["/begun-twice/bad", /constraint/],
   ["/stream-of-rows", /must be of type string/],
+  ["/piped-rows", /must be of type string/],
 ])("an answer that cannot be completed at %s breaks, and the log says why and where", async (path, reason) => {
   expect(await post(path).catch(() => "broken")).toBe("broken");
   await until(() => logged.some(({ err, place }) => reason.test(err?.message ?? "") && place?.includes(APP)));
+});
+
+it.each(["/write-in-end", "/without-body"])("a request fails if its write without `await` does: %s", async (path) => {
+  expect(await post(path)).toBe("500");
+  await until(() => missing().length === 1);
+  expect(missing()[0]?.place).toContain(placeOf(path, "pool.write"));
+});
+
+it("the functions of the pool work without the pool in front of them", async () => {
+  expect(await post("/destructured")).toBe("200");
+  expect(await names()).toContain("destructured");
+});
+
+it("the log names a write that returns a function in place of calling it", async () => {
+  await post("/uncalled");
+  await until(() => logged.some(({ msg }) => msg === "a statement of the application has not run"));
+  expect(logged.at(-1)?.place).toContain(placeOf("/uncalled", "pool.write"));
 });
 
 it("a held answer takes no bytes after its end", async () => {
