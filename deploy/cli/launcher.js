@@ -21,8 +21,8 @@ function isOlder(one, other) {
 function cacheFolder(env, fs) {
   var own = env.CACHE_DIRECTORY || env.XDG_CACHE_HOME || env.LOCALAPPDATA || env.HOME;
   if (!own) return null;
-  var found = fs.statSync(own, { throwIfNoEntry: false });
-  if (found === undefined || (process.getuid && found.uid !== process.getuid())) return null;
+  // A sandbox may forbid the folder, as ProtectHome of systemd does.
+  if (!fs.existsSync(own) || (process.getuid && fs.statSync(own).uid !== process.getuid())) return null;
   return own === env.HOME ? own + "/.cache/hotspare" : own + "/hotspare";
 }
 
