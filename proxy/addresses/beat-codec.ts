@@ -26,6 +26,8 @@ const Beat = Type.Object({
   hardware: Type.Optional(Type.Array(Type.String())),
   greeted: Type.Optional(Type.Array(Type.String())),
   witnessed: Type.Optional(Type.Array(Type.String())),
+  /** Where the sender listens. */
+  at: Type.Optional(Type.Object({ host: Type.String(), port: Type.Integer({ minimum: 1, maximum: 65_535 }) })),
   reloads: Type.Optional(Type.Boolean()),
   unheard: Type.Optional(Type.Array(Type.String())),
 });

@@ -27,10 +27,18 @@ interface Peer {
   readonly ended: readonly string[];
 }
 
+interface PeerLink {
+  readonly proxy: NodeId;
+  readonly link: DatagramLink;
+  /** Since the last beat of that proxy. */
+  isRefused: boolean;
+}
+
 export interface BeatsSnapshot {
   readonly boot: BootId;
   readonly number: number;
   readonly peers: readonly (readonly [string, Peer])[];
+  readonly told: readonly (readonly [string, Address])[];
 }
 
 const MAX_ENDED = 16;
@@ -42,14 +50,18 @@ export class Beats {
   readonly #peers = new Map<string, Peer>();
   /** The newest boot id heard of each proxy, which the next beat to it repeats. */
   readonly #boots = new Map<string, string>();
-  readonly #links = new Map<string, { readonly to: Address; readonly link: DatagramLink }>();
+  /** Where each proxy says that it listens. It moves to a changed address only when it restarts, so beats go to both. */
+  readonly #told: Map<string, Address>;
+  readonly #links = new Map<string, PeerLink>();
+  #own: Address | null = null;
   #port: DatagramPort | null = null;
   #number = 0;
 
   constructor(options: BeatsOptions) {
-    const { boot = options.bootId, number = 0, peers = [] } = options.inherited ?? {};
+    const { boot = options.bootId, number = 0, peers = [], told } = options.inherited ?? {};
     this.#options = { ...options, bootId: boot };
     this.#number = number;
+    this.#told = new Map(told);
     for (const [id, peer] of peers) {
       this.#peers.set(id, peer);
       this.#boots.set(id, peer.boot);
@@ -58,25 +70,35 @@ export class Beats {
 
   /** @throws {HotspareError} HS_PORT_TAKEN */
   async open(address: Address): Promise<void> {
+    if (address.port > 0) this.#own = address;
     this.#port = await this.#options.datagrams.listen(address, "beats of other proxies", (text) => this.#receive(text));
   }
 
   send(report: HolderReport, proxies: readonly { readonly id: NodeId; readonly gossip: Address }[]): void {
     const { self: from, bootId: boot, codec } = this.#options;
     this.#number += 1;
+    const at = this.#own && { at: this.#own };
+    const unused = new Set(this.#links.keys());
     for (const { id: to, gossip } of proxies) {
       if (to === from) continue;
       const toBoot = this.#boots.get(to) ?? null;
-      this.#linkTo(to, gossip).send(codec.encode({ from, boot, number: this.#number, to, toBoot, ...report }));
+      const text = codec.encode({ from, boot, number: this.#number, to, toBoot, ...at, ...report });
+      const targets = [gossip, this.#told.get(to) ?? gossip].map(
+        (one) => [`${to} ${formatAddress(one)}`, one] as const,
+      );
+      for (const [name, address] of new Map(targets)) {
+        unused.delete(name);
+        (this.#links.get(name) ?? this.#link(name, to, address)).link.send(text);
+      }
     }
-    for (const id of this.#links.keys()) if (!proxies.some((proxy) => proxy.id === id)) this.#unlink(id);
+    for (const name of unused) this.#unlink(name);
   }
 
   /** Frees the port for a new process. This one can still send. */
   passOn(): BeatsSnapshot {
     this.#port?.close();
     this.#port = null;
-    return { boot: this.#options.bootId, number: this.#number + LEAD, peers: [...this.#peers] };
+    return { boot: this.#options.bootId, number: this.#number + LEAD, peers: [...this.#peers], told: [...this.#told] };
   }
 
   close(): void {
@@ -85,18 +107,23 @@ export class Beats {
     for (const id of this.#links.keys()) this.#unlink(id);
   }
 
-  #linkTo(proxy: NodeId, to: Address): DatagramLink {
-    const known = this.#links.get(proxy);
-    if (known !== undefined && formatAddress(known.to) === formatAddress(to)) return known.link;
-    this.#unlink(proxy);
-    const link = this.#options.datagrams.link(to, () => this.#options.onRefused(proxy));
-    this.#links.set(proxy, { to, link });
-    return link;
+  #link(name: string, proxy: NodeId, to: Address): PeerLink {
+    const link = this.#options.datagrams.link(to, () => {
+      own.isRefused = true;
+      if (this.#linksTo(proxy).every(({ isRefused }) => isRefused)) this.#options.onRefused(proxy);
+    });
+    const own: PeerLink = { proxy, link, isRefused: false };
+    this.#links.set(name, own);
+    return own;
   }
 
-  #unlink(proxy: string): void {
-    this.#links.get(proxy)?.link.close();
-    this.#links.delete(proxy);
+  #linksTo(proxy: string): readonly PeerLink[] {
+    return [...this.#links.values()].filter((one) => one.proxy === proxy);
+  }
+
+  #unlink(name: string): void {
+    this.#links.get(name)?.link.close();
+    this.#links.delete(name);
   }
 
   #receive(text: string): void {
@@ -106,8 +133,11 @@ export class Beats {
     const known = this.#peers.get(beat.from);
     if (known?.ended.includes(beat.boot)) return;
     this.#boots.set(beat.from, beat.boot);
+    if (known?.boot === beat.boot && beat.number <= known.number) return;
+    if (beat.at !== undefined) this.#told.set(beat.from, beat.at);
     // It answers no beat of this process: the next one will.
-    if (beat.toBoot !== bootId || (known?.boot === beat.boot && beat.number <= known.number)) return;
+    if (beat.toBoot !== bootId) return;
+    for (const link of this.#linksTo(beat.from)) link.isRefused = false;
     this.#peers.set(beat.from, { boot: beat.boot, number: beat.number, ended: endedOf(known, beat) });
     onBeat(beat.from as NodeId, beat);
   }

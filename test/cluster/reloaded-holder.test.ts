@@ -1,6 +1,6 @@
 /** A new process takes the place of a proxy that has a floating address, while clients repeat nothing. Needs root. */
 import { spawn } from "node:child_process";
-import { appendFileSync, existsSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { afterEach, describe, expect, it } from "vitest";
 import { until } from "../until.ts";
@@ -104,6 +104,21 @@ describe.skipIf(noLan !== null)("clients of a floating address notice nothing", 
     await reload(holder);
     await finish();
     expect(await cluster.settled()).toEqual([other]);
+  });
+
+  it("if all proxies get another port for gossip, one by a restart and one by a reload", async () => {
+    const { holder, other, finish } = await start();
+    writeFileSync(`${cluster.config}.new`, readFileSync(cluster.config, "utf8").replaceAll(':8090"', ':8099"'));
+    renameSync(`${cluster.config}.new`, cluster.config);
+    await until(() => BOTH.every((machine) => /"pendingRestart":\["/.test(cluster.ask(machine, "/api/v1/status"))));
+    await cluster.written(500);
+    await cluster.signal("proxy", other, "SIGTERM");
+    cluster.start("proxy", other);
+    await until(() => cluster.isReady(other), { everyMs: 100 });
+    await until(() => cluster.ask(other, "/api/v1/status").includes(`"holder":"proxy-${holder}"`), { everyMs: 100 });
+    await reload(holder);
+    await finish();
+    expect(cluster.machinesWith()).toEqual([holder]);
   });
 
   it("if the new process of its holder cannot start", async () => {
