@@ -195,6 +195,8 @@ export async function runProxy(
     setReloading: proxy.setReloading,
     withdraw: proxy.withdraw,
     resume: proxy.resume,
+    // Only the parent hears of that end. systemd restarts the proxy when the unit has no process left.
+    onEnd: () => void (process.env["NOTIFY_SOCKET"] !== undefined && process.exit(1)),
     start: startProgram,
   });
   const stopSignal = nextStopSignal();

@@ -25,6 +25,8 @@ export interface SuccessorOptions {
   readonly withdraw: () => Promise<void>;
   /** Does so again. */
   readonly resume: () => Promise<void>;
+  /** Called if the new process ends after it has served, while this one still runs. */
+  readonly onEnd: () => void;
   /** Starts the program anew with further descriptors and environment variables. */
   readonly start: typeof startProgram;
 }
@@ -102,7 +104,7 @@ export class Successor {
   }
 
   #follow(child: ChildProcess): void {
-    const { clock, withdraw, resume } = this.#options;
+    const { clock, withdraw, resume, onEnd } = this.#options;
     let reason: string | null = null;
     let withdrawn: Promise<void> | null = null;
     const cancel = deadline(clock, START_MS, () => {
@@ -126,6 +128,7 @@ export class Successor {
       if (type !== "serving") return;
       cancel();
       child.removeAllListeners("exit");
+      child.once("exit", onEnd);
       this.#serving.resolve("replaced");
     });
     child.on("error", (error) => void (child.pid === undefined && end(reasonOf(error))));

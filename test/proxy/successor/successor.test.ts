@@ -22,6 +22,7 @@ function replaceBy(script: string, program = process.execPath) {
     setReloading: (isReloading) => void reloading.push(isReloading),
     withdraw: note("withdraws"),
     resume: note("resumes"),
+    onEnd: () => void happened.push("hears of its end"),
     start: (_, env) => spawn(program, ["-e", script], { stdio: ["ignore", "ignore", "ignore", "ipc"], env }),
   });
   void successor.serving.then(note("is replaced"));
@@ -67,6 +68,6 @@ it("a proxy stops only when its replacement serves, and understands one that sen
     `process.send({ type: "new word" }); ${PREPARED}
     process.on("message", () => process.send({ type: "serving" }, () => process.exit()))`,
   );
-  await until(() => happened.includes("is replaced"));
-  expect(happened).toEqual(["withdraws", "is replaced"]);
+  await until(() => happened.includes("hears of its end"));
+  expect(happened).toEqual(["withdraws", "is replaced", "hears of its end"]);
 });
