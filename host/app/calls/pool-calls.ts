@@ -122,11 +122,6 @@ export class PoolCalls {
     return this.#running.size === 0 && this.#slips.size === 0 && this.#fresh === 0;
   }
 
-  /** Whether something has failed that nobody handles at present. */
-  get hasSlip(): boolean {
-    return this.#slips.size > 0;
-  }
-
   /** The calls that still run. After a failure awaited ones do not count, because `Promise.all` has left them behind. */
   get open(): readonly Slip[] {
     return [...this.#running].filter((call) => this.lastFailure === null || this.#unused.has(call)).map(slipOf);

@@ -57,8 +57,8 @@ export class JobCalls {
   /** Waits for the reads and writes under way. @throws the first failure that nobody has handled so far */
   async refuseAfterSlip(): Promise<void> {
     if (!this.#calls.isQuiet) await this.#calls.statementsOver();
-    // The job may just have caught it, which Node.js says later.
-    if (this.#calls.hasSlip) await nextTurn();
+    // A helper may just have thrown, or the job may just have caught a failure. Node.js says both later.
+    await nextTurn();
     const slip = this.#calls.takeSlip();
     if (slip?.failure) throw slip.failure.error;
   }

@@ -162,7 +162,7 @@ export default runJobs({
   impatient: {
     run: async ({ token, id, data, step, complete }) => {
       if (token === 1) void Promise.reject(new Error("no paper"));
-      await sleep(10);
+      if (data !== "complete in the same moment") await sleep(10);
       if (data === "step") await step("print", () => null);
       await complete(effect(id));
     },
