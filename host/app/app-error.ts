@@ -100,7 +100,7 @@ export function explainMissingTable(_request: unknown, _reply: unknown, error: u
 }
 
 export function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
-  const { log, method, url: path, headers } = request;
+  const { log, method, originalUrl: path, headers } = request;
   const place = nearestPlace(thrown) ?? placeOfRoute(request);
   log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
 }

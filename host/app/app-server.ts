@@ -13,7 +13,7 @@ import Fastify, {
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError, reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
-import { blameApplication, placeOfCall, traceCall } from "../../shared/runtime/application-place.ts";
+import { blameApplication } from "../../shared/runtime/application-place.ts";
 import { problemOf, PROBLEM_TYPE } from "../../shared/wire/problem.ts";
 import {
   EPOCH_HEADER,
@@ -54,6 +54,7 @@ import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, misplacedRule, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
+import { warnOfListening } from "./calls/warn-of-listening.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
 import { RequestScope, SAFE_METHODS } from "./request-scope.ts";
@@ -193,17 +194,6 @@ function endRefusedUpgrade(response: ServerResponse): void {
   response.once("finish", () => req.socket.destroySoon());
 }
 
-/** People paste it from a server of their own. While the application loads it does nothing, because the loading would never end. */
-function warnOfListening(fastify: FastifyInstance, log: FastifyBaseLogger, isLoading: () => boolean): void {
-  const listen = fastify.listen.bind(fastify) as (...options: readonly unknown[]) => unknown;
-  const warning = (...options: readonly unknown[]): unknown => {
-    const reason = `remove the call at ${placeOfCall(traceCall(warning), null)}. The host listens for it`;
-    log.warn({ reason }, "the application calls listen");
-    return isLoading() ? Promise.resolve("") : listen(...options);
-  };
-  fastify.listen = warning as FastifyInstance["listen"];
-}
-
 interface ScopeParts {
   readonly pool: AppPool;
   readonly access: PoolAccess;
@@ -260,7 +250,9 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     route.handler = function (request, reply) {
       const scope = pool.scopeOf(request);
       if (scope !== null) scope.headersOfHooks = reply.getHeaders();
-      return handler.call(this, request, reply);
+      const result = handler.call(this, request, reply);
+      scope?.watchHandler(result);
+      return result;
     };
   });
   fastify.addHook("onError", (request, _reply, error, done) => {

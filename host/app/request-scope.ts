@@ -44,6 +44,7 @@ export class RequestScope {
   /** Number of writes that were acknowledged, are in progress, or have an unknown outcome. */
   #effects = 0;
   #mustNotRepeat = false;
+  #hasReturned = false;
   #lsn: Lsn | null = null;
   #failure: HotspareError | null = null;
 
@@ -106,10 +107,21 @@ export class RequestScope {
     return this.#failure === null && !this.calls.isQuiet;
   }
 
-  /** Whether a handler reports success without a write. A helper without `await` may have thrown, which Node.js says in the next turn. */
+  /**
+   * Whether a handler has returned a success without a write. A helper without `await` may have thrown, which Node.js says in
+   * the next turn. The answer of a handler that still runs must not wait for that, because it could write meanwhile.
+   */
   get mayHaveSlipped(): boolean {
-    const isSuccess = this.headersOfHooks !== null && this.#failure === null && this.#reply.statusCode < 400;
-    return isSuccess && this.calls.forgives && !this.calls.hasWritten && !SAFE_METHODS.has(this.#request.method);
+    return this.#hasReturned && !this.calls.hasWritten && this.#failure === null && this.#reply.statusCode < 400;
+  }
+
+  /** Call it with the result of the handler, before Fastify gets that. */
+  watchHandler(result: unknown): void {
+    if (!this.calls.forgives || !(result instanceof Promise) || SAFE_METHODS.has(this.#request.method)) return;
+    result.then(
+      (value) => (this.#hasReturned = value !== undefined),
+      () => undefined,
+    );
   }
 
   /** Whether the log needs no line for what the handler throws: it has one, or the error only follows from a takeover. */

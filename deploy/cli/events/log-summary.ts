@@ -6,6 +6,7 @@ import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
+  CHANGE_DROPPED,
   FILE_UNNAMED,
   JOB_DROPPED,
   JOB_KEYLESS,
@@ -222,6 +223,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
+    [CHANGE_DROPPED]: (fields) => mistake(`${prefixOf(fields["request"])}${CHANGE_DROPPED}`, fields),
     [JOB_KEYLESS]: (fields) => mistake("each attempt of a job may repeat the write", fields),
     [STEP_RENAMED]: (fields) => mistake("each attempt of a job repeats the step", fields),
     [JOB_UNAWAITED]: (fields) => mistake("a job did not await pool.read", fields),

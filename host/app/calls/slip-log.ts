@@ -127,4 +127,6 @@ export class SlipLog {
 }
 
 const fieldsOf = (request: FastifyRequest | null): object =>
-  request === null ? {} : { method: request.method, path: request.url, requestId: request.headers[REQUEST_HEADER] };
+  request === null
+    ? {}
+    : { method: request.method, path: request.originalUrl, requestId: request.headers[REQUEST_HEADER] };

@@ -184,3 +184,12 @@ it("an error that the application makes of a takeover has no line in the log", a
   await own.close();
   expect([body, lines]).toEqual([expect.stringContaining("HS_NOT_APPLIED"), []]);
 });
+
+const seeding: App = async (app) => void app.addHook("onListen", async () => undefined);
+
+it("the host's log names a hook that waits for the application to listen", async () => {
+  const app = { name: "test", register: seeding, schema: [] };
+  await (await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log })).close();
+  const reason = expect.stringMatching(/^use pool\.on.* at .*app-error\.test\.ts:/);
+  expect(lines).toContainEqual(expect.objectContaining({ reason }));
+});

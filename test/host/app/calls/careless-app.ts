@@ -146,6 +146,10 @@ export default (async (app, { pool }) => {
     void saveBody();
     return "saved";
   });
+  app.post("/no-seat", async (request, reply) => {
+    void reply.send("no seat");
+    await pool.write(request, add("no seat"));
+  });
   app.post("/destructured", async (request) => {
     // oxlint-disable-next-line typescript/unbound-method -- the slip
     const { write, read } = pool;

@@ -123,6 +123,11 @@ it.each(["/write-in-end", "/without-body"])("a request fails if its write withou
   expect(missing()[0]?.place).toContain(placeOf(path, "pool.write"));
 });
 
+it("a write does not begin after a success that lacks its `return`", async () => {
+  expect(await post("/no-seat")).toBe("200");
+  expect(await names()).not.toContain("no seat");
+});
+
 it("the functions of the pool work without the pool in front of them", async () => {
   expect(await post("/destructured")).toBe("200");
   expect(await names()).toContain("destructured");
