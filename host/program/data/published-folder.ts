@@ -88,12 +88,13 @@ export class PublishedFolder {
 
   /** Begins anew: the folder has become the program's. */
   #reset(): void {
-    rmSync(this.#path, { recursive: true, force: true });
-    mkdirSync(this.#path, { recursive: true });
     this.#version = 0;
     this.#last = BEGIN;
-    this.#known = new Set();
     this.#parts.reset();
+    // After the state, because the disk may fail.
+    rmSync(this.#path, { recursive: true, force: true });
+    this.#known = new Set();
+    mkdirSync(this.#path, { recursive: true });
   }
 
   /**
@@ -102,6 +103,16 @@ export class PublishedFolder {
    * {HotspareError} HS_FILE_DAMAGED, HS_VAULT_IO if the vault did not return a part of a large file
    */
   follow(db: Db, mostBytes: number): boolean {
+    const open = new Map<string, number>();
+    try {
+      return this.#follow(db, mostBytes, open);
+    } finally {
+      for (const descriptor of open.values()) closeSync(descriptor);
+    }
+  }
+
+  /** Any write may fail, as on a full disk, and the next call goes on from there. So progress counts only after its write. */
+  #follow(db: Db, mostBytes: number, open: Map<string, number>): boolean {
     if (this.#parts.isFetching) return false;
     const version = versionOf(db);
     if (version === this.#version) return true;
@@ -111,27 +122,25 @@ export class PublishedFolder {
       if (!files.has(path) && !path.endsWith("/")) rmSync(join(this.#path, path), { force: true, recursive: true });
     // Before later blocks, which lie on top of them.
     if (!this.#parts.find((after) => partsAfter(db, after), version)) return false;
-    const open = new Map<string, number>();
     let bytes = 0;
     for (const { path, number, version: changed, data } of blocksAfter(db, this.#last)) {
-      if (bytes > mostBytes) {
-        for (const descriptor of open.values()) closeSync(descriptor);
-        return false;
-      }
+      if (bytes > mostBytes) return false;
       const name = String(path);
       bytes += (data as Uint8Array).byteLength;
-      this.#last = { version: Number(changed), path: name, number: Number(number) };
       this.#known.add(name);
       const row = files.get(name);
-      if (row === undefined) continue;
-      const descriptor = open.get(name) ?? openIn(this.#path, name);
-      open.set(name, descriptor);
-      const at = (Number(number) - 1) * Number(row["block_bytes"]);
-      writeAll(descriptor, zstdDecompressSync(data as Uint8Array), at);
+      if (row !== undefined) {
+        const descriptor = open.get(name) ?? openIn(this.#path, name);
+        open.set(name, descriptor);
+        const at = (Number(number) - 1) * Number(row["block_bytes"]);
+        writeAll(descriptor, zstdDecompressSync(data as Uint8Array), at);
+      }
+      this.#last = { version: Number(changed), path: name, number: Number(number) };
     }
     for (const [path, row] of files) {
       const { bytes, version: changed, mode, link } = row;
       if (Number(changed) <= this.#version) continue;
+      this.#known.add(path);
       if (path.endsWith("/")) {
         mkdirSync(join(this.#path, path), { recursive: true });
         continue;
@@ -148,7 +157,6 @@ export class PublishedFolder {
       fchmodSync(descriptor, Number(mode));
       setTime(descriptor, row);
     }
-    for (const descriptor of open.values()) closeSync(descriptor);
     this.#known = new Set(files.keys());
     this.#version = version;
     this.#last = { ...BEGIN, version: version + 1 };
@@ -179,8 +187,12 @@ export class PublishedFolder {
     const aside = this.#clear(data, changed);
     this.keep(data);
     this.own(data);
-    for (const name of readdirSync(this.#path)) move(join(this.#path, name), join(data, name));
-    this.#reset();
+    try {
+      for (const name of readdirSync(this.#path)) move(join(this.#path, name), join(data, name));
+    } finally {
+      // Also after a failure: the next attempt would lack the files that have moved.
+      this.#reset();
+    }
     return aside;
   }
 

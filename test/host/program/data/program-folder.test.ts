@@ -38,6 +38,9 @@ import { WriteAheadLog } from "../../../../host/program/data/write-ahead-log.ts"
 import { lsn } from "../../../../shared/position.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
 import type { Db } from "../../../../host/store/sqlite/db.ts";
+import { Ballast } from "../../../faults/ballast.ts";
+import { mountMemory } from "../../../faults/mount.ts";
+import { describeWith } from "../../../faults/requirement.ts";
 import { NO_LARGE_FILES } from "../no-large-files.ts";
 
 const COMMIT = { lsn: lsn(1), logTimeMs: 0 };
@@ -498,4 +501,51 @@ test("files keep their times of modification, also if only the time changes", ()
     publish();
     expect(Math.floor(statSync(copied(name)).mtimeMs)).toBe(seconds * 1000);
   }
+});
+
+/** Runs `work` while a small disk is mounted at that folder. */
+async function onSmallDisk(point: string, work: (ballast: Ballast) => void): Promise<void> {
+  const disk = await mountMemory(point, "size=4m");
+  try {
+    work(new Ballast(point));
+  } finally {
+    await disk.end();
+  }
+}
+
+describeWith(["tmpfs"], "the copy of a standby is whole", () => {
+  const [small, large] = [randomBytes(1000), randomBytes(1_000_000)];
+  beforeEach(() => {
+    writeFileSync(join(data, "a"), small);
+    writeFileSync(join(data, "b"), large);
+  });
+  const areWhole = (place: string): readonly boolean[] => [
+    readFileSync(join(place, "a")).equals(small),
+    readFileSync(join(place, "b")).equals(large),
+  ];
+
+  test.each([0, 300_000])("after its disk had only %i bytes left", (bytes) =>
+    onSmallDisk(join(root, "standby"), (ballast) => {
+      ballast.leaveBytes(bytes);
+      expect(publish).toThrow("ENOSPC");
+      const descriptors = readdirSync("/proc/self/fd").length;
+      expect(() => copy.follow(pool, Infinity)).toThrow("ENOSPC");
+      const leaked = readdirSync("/proc/self/fd").length - descriptors;
+      ballast.drop();
+      expect(copy.follow(pool, Infinity)).toBe(true);
+      expect([areWhole(copied("")), leaked]).toEqual([[true, true], 0]);
+    }),
+  );
+
+  test("after the disk of the program was too full for a takeover", () =>
+    onSmallDisk(join(root, "disk"), (ballast) => {
+      const target = join(root, "disk", "data");
+      publish();
+      ballast.leaveBytes(300_000);
+      expect(() => copy.moveTo(target)).toThrow("ENOSPC");
+      ballast.drop();
+      expect(copy.follow(pool, Infinity)).toBe(true);
+      copy.moveTo(target);
+      expect(areWhole(target)).toEqual([true, true]);
+    }));
 });
