@@ -2,6 +2,7 @@
  * The `Pool` that an application receives. It connects each call of the host's pool with its request: the write gets
  * the request's key, the read its consistency, and the answer the outcome of both.
  */
+import { AsyncResource } from "node:async_hooks";
 import type { IncomingMessage } from "node:http";
 import type { FastifyBaseLogger, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
@@ -216,8 +217,11 @@ export class AppPool implements Pool {
   }
 
   #checked<Second, T>(given: (db: Db, second: Second) => T, use: DbUse): (db: Db, second: Second) => T {
-    const databases = this.#watch?.databases;
-    return databases === undefined ? given : (db, second) => databases.run(given, db, second, use);
+    if (this.#watch === null) return given;
+    const { databases, background } = this.#watch;
+    // A batch runs in the async context of whoever began it. The function needs that of its caller, for its values and its failures.
+    const caller = (PoolCalls.present ?? background).enter(() => new AsyncResource("hotspare"));
+    return (db, second) => caller.runInAsyncScope(() => databases.run(given, db, second, use));
   }
 
   #lineOf(from: FastifyRequest | string | null | undefined): string | null {

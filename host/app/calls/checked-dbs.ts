@@ -41,6 +41,14 @@ const DEFERS = /\basync\b|\.then\(/;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
+const FIRST_PARAMETER = /^(?:[\w\s]*\(\s*)?(\w+)/;
+
+/** Returns whether the text of a function uses the database, or passes it on, behind that position. */
+function usesDb(source: string, at: number): boolean {
+  const [rest, name = "db"] = [source.slice(at), FIRST_PARAMETER.exec(source)?.[1]];
+  // An inner function may have a parameter of the same name, so only calls count.
+  return USES_DB.test(rest) || new RegExp(`(?<!async|function)(?<=[\\w)])\\(${name}[,)]`).test(rest);
+}
 
 export class CheckedDbs {
   /** The function that runs at present; `null`: none. */
@@ -98,7 +106,7 @@ export class CheckedDbs {
     if (!isWrite && this.#late.size === 0) return false;
     const source = String(given);
     const at = isWrite ? source.search(DEFERS) : -1;
-    return (at !== -1 && USES_DB.test(source.slice(at))) || (this.#late.size > 0 && this.#late.has(source));
+    return (at !== -1 && usesDb(source, at)) || (this.#late.size > 0 && this.#late.has(source));
   }
 
   #wrap(db: Db, call: Call): Db {

@@ -1,4 +1,5 @@
 /** Each route forgets an `await` in another way, or only seems to. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter, once } from "node:events";
 import { createReadStream } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
@@ -150,6 +151,21 @@ export default (async (app, { pool }) => {
     void reply.send("no seat");
     await pool.write(request, add("no seat"));
   });
+  const users = new AsyncLocalStorage<string>();
+  app.post("/as/:user", (request) =>
+    users.run(request.url, async () => (await pool.write(request, () => users.getStore())).value),
+  );
+  app.post("/mail-inside", async (request) => {
+    await pool.write(request, () => void Promise.reject(new Error("no address")));
+    await new Promise(setImmediate);
+    return "sent";
+  });
+  app.post("/other-name", (request) =>
+    pool.write(request, (tx, commit) => {
+      // oxlint-disable-next-line typescript/no-misused-promises -- the slip
+      ["half", null].forEach(async (name) => add(name!.trim())(tx, commit));
+    }),
+  );
   app.post("/destructured", async (request) => {
     // oxlint-disable-next-line typescript/unbound-method -- the slip
     const { write, read } = pool;

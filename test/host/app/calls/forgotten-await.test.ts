@@ -128,6 +128,23 @@ it("a write does not begin after a success that lacks its `return`", async () =>
   expect(await names()).not.toContain("no seat");
 });
 
+it("the function of a write sees the async context of its own request", async () => {
+  const paths = Array.from({ length: 50 }, (_, user) => `/as/${user}`);
+  const seen = paths.map(async (path) => await (await fetch(`${address}${path}`, { method: "POST" })).text());
+  expect(await Promise.all(seen)).toEqual(paths);
+});
+
+it("a failure inside the function of a write fails no other request of its batch", async () => {
+  const pairs = Array.from({ length: 25 }, () => Promise.all([post("/as/1"), post("/mail-inside")]));
+  expect(new Set((await Promise.all(pairs)).map(String))).toEqual(new Set(["200,500"]));
+  await until(() => missing().length === pairs.length);
+});
+
+it("an async loop that fails undoes its write, whatever the database is called", async () => {
+  expect(await post("/other-name")).toBe("500");
+  expect(await names()).not.toContain("half");
+});
+
 it("the functions of the pool work without the pool in front of them", async () => {
   expect(await post("/destructured")).toBe("200");
   expect(await names()).toContain("destructured");
