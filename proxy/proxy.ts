@@ -10,7 +10,7 @@ import { randomId, type BootId, type NodeId } from "../shared/ids.ts";
 import { poolDecisions } from "../shared/formats/revisions/decisions.ts";
 import type { AddressKeeper } from "./addresses/address-keeper.ts";
 import type { SendSnapshot } from "./addresses/keeper-snapshot.ts";
-import { isReady, serviceOf, type Service } from "./addresses/service-of.ts";
+import { isReady, serviceOf, type Service, type WaitingPools } from "./addresses/service-of.ts";
 import type { CertificateKeeper } from "./certificates/certificate-keeper.ts";
 import { openAddresses, openCertificates } from "./open-keepers.ts";
 import { requireGuard } from "../shared/live-config/start-obstacles.ts";
@@ -389,6 +389,6 @@ class ProxyNode {
     });
   }
 
-  readonly #service = (): Service =>
-    serviceOf(this.#state, this.#options.id, this.#traffic.workers(), this.#config.tls, this.#peers());
+  readonly #service = (earlier?: WaitingPools): Service =>
+    serviceOf(this.#state, this.#options.id, { ...this.#traffic.workers(), earlier }, this.#config.tls, this.#peers());
 }

@@ -65,12 +65,18 @@ export class AddressCommands {
     return new Map([...this.#runs].map(([address, run]) => [address, stateOf(run)]));
   }
 
+  get isMoving(): boolean {
+    return [...this.#runs.values()].some(({ purpose, endedMs }) => endedMs === null && actionOf(purpose) === "move");
+  }
+
   tell(wanted: readonly WantedAddress[]): void {
     if (this.#stopping.signal.aborted) return;
     for (const address of this.#runs.keys())
       if (!wanted.some(({ ip }) => bareIp(ip) === address)) this.#runs.delete(address);
     for (const { ip, move, mode, round, waits = false } of wanted) {
       const [last, line] = [this.#runs.get(bareIp(ip)), String(move)];
+      // The next holder may be moving it.
+      if (mode === "share" && last !== undefined) continue;
       if (waits && mode !== "watch" && (last?.purpose === "try" || last?.round === round)) continue;
       const isNew = last !== undefined && last.endedMs !== null && last.line !== line;
       const purpose = isNew && mode === "watch" ? "try" : this.#due(last, mode !== "watch", round);
@@ -107,11 +113,10 @@ export class AddressCommands {
     const before = this.#runs.get(address)?.failure ?? null;
     this.#runs.set(address, { ...run, endedMs: null, failure: before, isElsewhere: false });
     const folder = dirname(file);
-    const action = run.purpose === "try" || run.purpose === "check" ? "try" : "move";
     const command: CommandLine = [
       program.startsWith(".") ? resolve(folder, program) : program,
       ...args,
-      action,
+      actionOf(run.purpose),
       address,
       self,
     ];
@@ -132,6 +137,8 @@ export class AddressCommands {
     onAnswer();
   }
 }
+
+const actionOf = (purpose: Purpose): string => (purpose === "try" || purpose === "check" ? "try" : "move");
 
 function stateOf({ purpose, endedMs, failure }: Run): string {
   if (failure !== null) return `failed:${failure}`;

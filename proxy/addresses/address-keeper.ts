@@ -3,7 +3,7 @@
  * addresses this machine has. Without addresses in the configuration it opens nothing and has no timer.
  */
 import type { Socket } from "node:net";
-import { sleep, type Cancel, type Clock } from "../../shared/clock.ts";
+import { sleep, type Cancel } from "../../shared/clock.ts";
 import type { Env } from "../../shared/config/env-substitution.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
 import { floatingAddresses, type OwnedAddress } from "../../shared/config/floating-addresses.ts";
@@ -49,8 +49,8 @@ import {
 } from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
-import { OVERLAP_MS, presumedService, type KeeperSnapshot, type SendSnapshot } from "./keeper-snapshot.ts";
-import type { Service } from "./service-of.ts";
+import { ContinuedService, type ContinuedServiceOptions } from "./continued-service.ts";
+import { OVERLAP_MS, type KeeperSnapshot, type SendSnapshot } from "./keeper-snapshot.ts";
 import { SharedAddresses, type SharedAddressesOptions } from "./shared-addresses.ts";
 
 /** What floating addresses need from outside. */
@@ -65,13 +65,11 @@ export interface AddressParts extends Pick<SharedAddressesOptions, "hasConnectio
   readonly hardwareOf: (name: string) => string | null;
 }
 
-export interface AddressKeeperOptions extends AddressParts {
+export interface AddressKeeperOptions extends AddressParts, ContinuedServiceOptions {
   readonly self: NodeId;
   readonly bootId: BootId;
-  readonly clock: Clock;
   readonly log: Log;
   readonly config: () => Config;
-  readonly service: () => Service;
   readonly onEvent: (event: ChangeEvent) => void;
   /** Called when `givenUp` has changed. */
   readonly onRelease: () => void;
@@ -101,8 +99,7 @@ export class AddressKeeper {
   #stops = false;
   #isReloading = false;
   #decides = false;
-  /** Set for the first moments of a process that replaces another one. */
-  #inherited: KeeperSnapshot | null = null;
+  readonly #service: ContinuedService;
   /** It has given up addresses because it seems to be cut off, and still does. */
   #isCutOff = false;
   readonly #shared: SharedAddresses;
@@ -111,6 +108,7 @@ export class AddressKeeper {
 
   constructor(options: AddressKeeperOptions) {
     this.#options = options;
+    this.#service = new ContinuedService(options);
     this.#shared = new SharedAddresses(options);
     this.#state = newHolderState(options.clock.monotonicMs());
   }
@@ -118,8 +116,7 @@ export class AddressKeeper {
   /** Begins its work. @param snapshot from the process that this one replaces */
   start(snapshot: KeeperSnapshot | null = null): void {
     this.#decides = !this.#stops;
-    this.#inherited = snapshot;
-    if (snapshot !== null) this.#options.clock.after(OVERLAP_MS, () => (this.#inherited = null));
+    if (snapshot !== null) this.#service.inherit(snapshot);
     this.configure();
   }
 
@@ -138,7 +135,7 @@ export class AddressKeeper {
       dial: this.#options.dialHelper,
       onAnswer: () => this.#onAnswer(),
     });
-    if (this.#inherited !== null) this.#restore(this.#inherited);
+    if (this.#service.inherited !== null) this.#restore(this.#service.inherited);
     void this.#listen();
     this.#tick();
   }
@@ -188,7 +185,8 @@ export class AddressKeeper {
       this.close();
       return send(null);
     }
-    send({ holders: snapshotOf(this.#state), beats: beats.passOn(), helper: movers.passOn() });
+    const { waitedMs } = this.#service;
+    send({ holders: snapshotOf(this.#state), waitedMs, beats: beats.passOn(), helper: movers.passOn() });
     await sleep(this.#options.clock, OVERLAP_MS);
     this.close();
   }
@@ -209,14 +207,9 @@ export class AddressKeeper {
     if (helper !== null) this.#movers?.presume(new Map(helper));
   }
 
-  #service(): Service {
-    const own = this.#options.service();
-    return this.#inherited === null ? own : presumedService(own, this.#inherited.holders.report);
-  }
-
   /** An operator takes this proxy offline, or brings it back. */
   #obey(): void {
-    if (this.#service().offline) this.#handover ??= this.#handOver();
+    if (this.#service.now().offline) this.#handover ??= this.#handOver();
     else if (!this.#stops) [this.#handover, this.#departure] = [null, "none"];
   }
 
@@ -227,6 +220,8 @@ export class AddressKeeper {
     }
     this.#departure = "prepared";
     this.#tellMovers();
+    // A command that ends after that of the next holder would lead the address back.
+    await this.#until(() => this.#movers?.isMoving !== true, LEAVE_BY_COMMAND_MS);
     const helped = this.#addresses.filter(({ on }) => on !== null).map(({ ip }) => bareIp(ip));
     const claimed = (): readonly string[] => helped.filter((address) => this.#state.claims.has(address));
     const shared = (): readonly SharedAddress[] => sharedIn(this.#movers?.states(), claimed());
@@ -265,7 +260,7 @@ export class AddressKeeper {
       self,
       bootId,
       codec,
-      inherited: this.#inherited?.beats,
+      inherited: this.#service.inherited?.beats,
       datagrams,
       onBeat: (from, report) => this.#tell({ type: "beat", from, report }),
       onRefused: (proxy) => this.#tell({ type: "refused", proxy }),
@@ -308,7 +303,7 @@ export class AddressKeeper {
   }
 
   #fitness(): HolderFitness {
-    const { accepts, someRouted, usedRouted, prospect } = this.#service();
+    const { accepts, someRouted, usedRouted, prospect } = this.#service.now();
     const nowMs = this.#options.clock.monotonicMs();
     if (someRouted || prospect === "takeover") this.#routedMs = nowMs;
     const states = this.#movers?.states();
@@ -325,7 +320,7 @@ export class AddressKeeper {
   #tellOwn(): void {
     const members = membersOf(this.#state, this.#options.clock.monotonicMs(), this.#rules);
     this.#movers?.compareWith(members.filter(({ id }) => id !== this.#options.self));
-    this.#tell({ type: "own", fitness: this.#fitness(), ...this.#service() });
+    this.#tell({ type: "own", fitness: this.#fitness(), ...this.#service.now() });
   }
 
   #tell(event: HolderEvent): void {
@@ -365,7 +360,10 @@ export class AddressKeeper {
   #send(): void {
     const { clock, config } = this.#options;
     const unheard = unheardProxies(this.#state, clock.monotonicMs(), this.#rules);
-    const more = { witnessed: witnessedBy(this.#state), reloads: this.#isReloading || this.#inherited !== null };
+    const more = {
+      witnessed: witnessedBy(this.#state),
+      reloads: this.#isReloading || this.#service.inherited !== null,
+    };
     this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, ...more }, config().proxies);
   }
 

@@ -31,6 +31,10 @@ export class AddressMovers {
     return new Map([...told, ...isolated, ...this.#commands.states()]);
   }
 
+  get isMoving(): boolean {
+    return this.#commands.isMoving;
+  }
+
   get greeted(): readonly string[] {
     return this.#helper?.addresses("greeted") ?? [];
   }

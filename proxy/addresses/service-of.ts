@@ -32,15 +32,28 @@ export interface Service {
   readonly answeredMs: number;
   /** Grows when a pool gets another primary. */
   readonly epochs: number;
+  readonly waiting: WaitingPools;
+}
+
+/** Since when each pool without a route has had no primary. */
+export type WaitingPools = ReadonlyMap<string, number>;
+
+interface OwnProcess {
+  /** Number of workers that accept connections. */
+  readonly serving: number;
+  /** What the process before this one knew of pools that still wait. */
+  readonly earlier?: WaitingPools | undefined;
 }
 
 export function serviceOf(
   state: ProxyState,
   self: NodeId,
-  { serving }: { readonly serving: number },
+  { serving, earlier }: OwnProcess,
   tls: Pick<Config["tls"], "data">,
   peers: readonly PeerProxy[],
 ): Service {
+  const sinceMs = ({ pool, incident, idleSinceMs, fenceSinceMs }: PoolView): number =>
+    earlier?.get(pool) ?? incident?.troubleMs ?? idleSinceMs ?? fenceSinceMs;
   const routed = new Set([...state.routes.values()].flatMap((route) => route?.host ?? []));
   const writers = [...routed].flatMap((host) => writerOf(state.hosts.get(host)) ?? []);
   const writer = writers.toSorted(compareWriters)[0] ?? null;
@@ -59,7 +72,7 @@ export function serviceOf(
     return rejectedMs === null || (trusted > 0 && expiredMs !== null);
   });
   const isExcused = (view: PoolView): boolean =>
-    routed.size > 0 && (isNew(view, state) || isLostToAll(view, peers, state.seenMs));
+    routed.size > 0 && (isNew(view, state) || isLostToAll(view, peers, state.seenMs - sinceMs(view)));
   return {
     accepts: serving > 0,
     offline: exclusionReason(state.decisions, self) !== null,
@@ -70,6 +83,7 @@ export function serviceOf(
     writer,
     prospect: isRefused ? "none" : prospectOf(state),
     answeredMs: Math.max(...[...routed].flatMap((host) => state.hosts.get(host)?.report?.sentMs ?? [])),
+    waiting: new Map(waitingPools(state).map((view) => [view.pool, sinceMs(view)])),
     epochs: [...state.pools.values()].reduce((sum, { epoch }) => sum + epoch, 0),
   };
 }
@@ -117,9 +131,8 @@ const isNew = ({ epoch, fence, fenceSinceMs }: PoolView, { hosts, seenMs }: Prox
 const LOST_MS = 15_000;
 
 /** Returns whether the pool has long had no primary, also for the other proxies. One that hears none cannot know. */
-function isLostToAll(view: PoolView, peers: readonly PeerProxy[], nowMs: number): boolean {
-  const { pool, fenceSinceMs, idleSinceMs, incident } = view;
-  if (nowMs - (incident?.troubleMs ?? idleSinceMs ?? fenceSinceMs) < LOST_MS) return false;
+function isLostToAll({ pool }: PoolView, peers: readonly PeerProxy[], waitedMs: number): boolean {
+  if (waitedMs < LOST_MS) return false;
   const heard = peers.flatMap(({ isSilent, content }) => (isSilent ? [] : (content ?? [])));
   const serves = (content: ObservationContent): boolean =>
     !hasExpired(content) && entryOf(content.pools, pool)?.opinion === "well";

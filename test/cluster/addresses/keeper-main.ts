@@ -47,6 +47,7 @@ function start(): AddressKeeper {
       answeredMs: Number.POSITIVE_INFINITY,
       writer: writer(),
       epochs: 1,
+      waiting: new Map(),
     }),
     hasConnections,
     hardwareOf,

@@ -129,3 +129,12 @@ it.each([
   await nextAfter(0);
   expect(calls().slice(1)).toEqual([`here move ${IP} proxy-1`]);
 });
+
+it("a holder that hands over knows of its running move, and begins no further one", async () => {
+  tell("hold");
+  expect(commands.isMoving).toBe(true);
+  await says("share", "held");
+  aheadMs += 10_000;
+  tell("share");
+  expect(commands.isMoving).toBe(false);
+});

@@ -144,3 +144,12 @@ it.each([
     });
   },
 );
+
+it("a reloaded proxy counts the time for which its old process has lacked a pool", () => {
+  const { state } = withOtherPool().dead(C).dead(A);
+  const { pool } = RULES.pools[0]!;
+  const peers = [{ proxy: SELF, isSilent: false, content: { pools: [{ pool, opinion: "lost" }] } as never }];
+  const earlier = new Map([[pool, state.seenMs - 20_000]]);
+  const { usedRouted, waiting } = serviceOf(state, SELF, { ...SERVING, earlier }, { data: null }, peers);
+  expect([usedRouted, waiting]).toEqual([true, earlier]);
+});
