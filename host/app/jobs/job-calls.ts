@@ -84,7 +84,7 @@ export class JobCalls {
 
   /** Resolves when all calls have ended. @throws what one of them threw that the job did not await */
   async over(): Promise<void> {
-    const slip = this.#calls.isQuiet ? null : await this.#calls.over();
+    const slip = await this.#calls.over();
     if (slip?.failure) throw slip.failure.error;
   }
 

@@ -24,7 +24,7 @@ test("a job that ends its process with an error that nobody catches is set aside
   expect(job?.error).toMatch(/^it ended its process with exit code 1 at .*job-worker\.ts:\d+:\d+: no ink$/);
 });
 
-test.each(["complete", "complete in the same moment", "step"])(
+test.each(["complete", "complete in the same moment", "its end", "step"])(
   "a helper without await that fails ends only the attempt of its job, before %s",
   async (data) => {
     await add("impatient", { data });

@@ -162,6 +162,7 @@ export default runJobs({
   impatient: {
     run: async ({ token, id, data, step, complete }) => {
       if (token === 1) void Promise.reject(new Error("no paper"));
+      if (data === "its end" && token === 1) return;
       if (data !== "complete in the same moment") await sleep(10);
       if (data === "step") await step("print", () => null);
       await complete(effect(id));
