@@ -82,8 +82,15 @@ export function noteCaller(error: unknown, trace: CallTrace | null): void {
  * File and line of the application that is nearest to the error, also behind code of Hotspare; else those of the call
  * that failed with it; `null`: unknown.
  */
-export const nearestPlace = (error: unknown): string | null =>
-  foreignPlace(error) ?? (typeof error === "object" && error !== null ? foreignPlace(callers.get(error)) : null);
+export function nearestPlace(error: unknown): string | null {
+  if (typeof error !== "object" || error === null) return null;
+  const ofCall = foreignPlace(callers.get(error));
+  return isOfBatch(error) ? (ofCall ?? foreignPlace(error)) : (foreignPlace(error) ?? ofCall);
+}
+
+/** The store refuses a write after its function has left the scope of its caller. That stack ends at whoever began the batch. */
+const isOfBatch = ({ code, stack = "" }: Partial<NodeJS.ErrnoException>): boolean =>
+  String(code).startsWith("HS_WRITE_") && !stack.includes("runInAsyncScope");
 
 const foreignPlace = (traced: unknown): string | null =>
   placesOf(traced).find((place) => !isOwn(place) && !isLibrary(place)) ?? null;

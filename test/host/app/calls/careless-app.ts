@@ -155,6 +155,7 @@ export default (async (app, { pool }) => {
   app.post("/as/:user", (request) =>
     users.run(request.url, async () => (await pool.write(request, () => users.getStore())).value),
   );
+  app.post("/async-in-batch", (request) => pool.write(request, async () => 1));
   app.post("/mail-inside", async (request) => {
     await pool.write(request, () => void Promise.reject(new Error("no address")));
     await new Promise(setImmediate);

@@ -140,6 +140,15 @@ it("a failure inside the function of a write fails no other request of its batch
   await until(() => missing().length === pairs.length);
 });
 
+it("a refused write is blamed on its own line, whoever has begun its batch", async () => {
+  const pairs = await Promise.all(
+    Array.from({ length: 25 }, () => Promise.all([post("/as/1"), post("/async-in-batch")])),
+  );
+  const failed = () => logged.filter(({ path }) => path === "/async-in-batch");
+  await until(() => failed().length === pairs.length);
+  for (const { place } of failed()) expect(place).toContain(placeOf("/async-in-batch", "pool.write"));
+});
+
 it("an async loop that fails undoes its write, whatever the database is called", async () => {
   expect(await post("/other-name")).toBe("500");
   expect(await names()).not.toContain("half");
