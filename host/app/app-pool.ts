@@ -113,7 +113,11 @@ export class AppPool implements Pool {
 
   on(event: PoolEvent, listener: () => void): () => void {
     if (!EVENTS.includes(event)) throw misuse(`pool.on knows ${EVENTS.join(", ")}, and no ${JSON.stringify(event)}`);
-    return this.#access.on(event, () => this.#call(event, listener));
+    // Otherwise the listener would see the async context of the request that commits.
+    return this.#access.on(
+      event,
+      AsyncResource.bind(() => this.#call(event, listener)),
+    );
   }
 
   checkpoint(reason: string): void {

@@ -155,6 +155,12 @@ export default (async (app, { pool }) => {
   app.post("/as/:user", (request) =>
     users.run(request.url, async () => (await pool.write(request, () => users.getStore())).value),
   );
+  app.post("/listening", async (request) => {
+    const { promise, resolve } = Promise.withResolvers<unknown>();
+    const end = users.run("listener", () => pool.on("change", () => resolve(users.getStore() ?? "nobody")));
+    await users.run("writer", () => pool.write(request, add("heard")));
+    return await promise.finally(end);
+  });
   app.post("/async-in-batch", (request) => pool.write(request, async () => 1));
   app.post("/mail-inside", async (request) => {
     await pool.write(request, () => void Promise.reject(new Error("no address")));

@@ -149,6 +149,10 @@ it("a refused write is blamed on its own line, whoever has begun its batch", asy
   for (const { place } of failed()) expect(place).toContain(placeOf("/async-in-batch", "pool.write"));
 });
 
+it("a listener of the pool sees the async context in which it was added", async () => {
+  expect(await (await fetch(`${address}/listening`, { method: "POST" })).text()).toBe("listener");
+});
+
 it("an async loop that fails undoes its write, whatever the database is called", async () => {
   expect(await post("/other-name")).toBe("500");
   expect(await names()).not.toContain("half");
