@@ -48,6 +48,8 @@ const TRIED_MS = 600_000;
 const CHECKED_MS = 120_000;
 /** A router may apply the move of the last holder long after its command was ended. */
 const FIRST_CHECK_MS = 15_000;
+/** So long the next holder may be moving an address. A proxy that still has it then has found no successor. */
+const HANDOVER_MS = 6 * LIMIT_MS;
 /** The last line of a command that was tried, if it knows that the address leads to another proxy. */
 const ELSEWHERE = /(?:^|\n)elsewhere\s*$/;
 
@@ -55,6 +57,8 @@ export class AddressCommands {
   readonly #options: AddressCommandsOptions;
   readonly #runs = new Map<string, Run>();
   readonly #stopping = new AbortController();
+  /** Since when this proxy has offered its addresses; `null`: it does not. */
+  #leavingMs: number | null = null;
 
   constructor(options: AddressCommandsOptions) {
     this.#options = options;
@@ -73,10 +77,12 @@ export class AddressCommands {
     if (this.#stopping.signal.aborted) return;
     for (const address of this.#runs.keys())
       if (!wanted.some(({ ip }) => bareIp(ip) === address)) this.#runs.delete(address);
+    const nowMs = this.#options.clock.monotonicMs();
+    this.#leavingMs = wanted.some(({ mode }) => mode === "share") ? (this.#leavingMs ?? nowMs) : null;
+    const isHandingOver = this.#leavingMs !== null && nowMs - this.#leavingMs < HANDOVER_MS;
     for (const { ip, move, mode, round, waits = false } of wanted) {
       const [last, line] = [this.#runs.get(bareIp(ip)), String(move)];
-      // The next holder may be moving it.
-      if (mode === "share" && last !== undefined) continue;
+      if (isHandingOver && mode === "share" && last !== undefined) continue;
       if (waits && mode !== "watch" && (last?.purpose === "try" || last?.round === round)) continue;
       const isNew = last !== undefined && last.endedMs !== null && last.line !== line;
       const purpose = isNew && mode === "watch" ? "try" : this.#due(last, mode !== "watch", round);

@@ -138,3 +138,11 @@ it("a holder that hands over knows of its running move, and begins no further on
   tell("share");
   expect(commands.isMoving).toBe(false);
 });
+
+it("a holder that has found no successor looks after its address again", async () => {
+  tell("hold");
+  await says("share", "held");
+  aheadMs += 60_000;
+  tell("share");
+  expect(commands.isMoving).toBe(true);
+});
