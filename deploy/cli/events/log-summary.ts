@@ -244,9 +244,11 @@ const trouble = (sentence: string): LogSummary => ({ kind: "trouble", text: sent
 
 /** A mistake of the application, with its place. */
 function mistake(sentence: string, fields: Fields, end = ""): LogSummary {
-  const { place } = fields;
+  const { place, path, job } = fields;
   const at = typeof place === "string" ? ` at ${text(place)}` : "";
-  const cause = `${at}${because(fields)}`;
+  // Several routes or jobs may share a helper. The ids in a path must not make a cause of each request.
+  const owner = /^\/[a-z]+(?=$|[/?])/.exec(text(path))?.[0] ?? text(job);
+  const cause = at === "" && because(fields) === "" ? "" : `${owner}${at}${because(fields)}`;
   return { ...trouble(`${sentence}${at}${end}${because(fields)}`), isSingle: true, ...(cause !== "" && { cause }) };
 }
 

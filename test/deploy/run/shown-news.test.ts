@@ -44,3 +44,11 @@ it("up leaves a flood of prints to the logs, and says so once", async () => {
   await clock.pass(6000);
   expect(shown.printOf("tick")).toBe("tick");
 });
+
+it("up names another route that fails in the helper of a flood", () => {
+  const shown = new ShownNews(new HandClock());
+  const fields = { level: 50, msg: "a request failed", method: "POST", place: "app.ts:9:7" };
+  const failed = (path: string) => shown.textOf(summarizeLine(JSON.stringify({ ...fields, path }), "host-a")!);
+  expect(Array.from({ length: 9 }, (_, id) => failed(`/orders/${id}`)).at(-1)).toBeNull();
+  expect(failed("/users")).toContain("POST /users");
+});
