@@ -2,6 +2,7 @@
  * What one attempt of a job calls: the attempt does not end before them, and fails if one fails that the job did not
  * await. Errors come from the host without a stack, so each call also remembers where it stands.
  */
+import { AsyncResource } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import type { WorkerPool } from "../app-worker.ts";
@@ -46,7 +47,8 @@ export class JobCalls {
 
   /** Runs the function of the job. If a helper that it does not await fails, the attempt fails, and the worker goes on. */
   enter<Result>(run: () => Result): Result {
-    return this.#calls.enter(run);
+    // Without a scope of its own, what the job sets with `enterWith` would reach the next job.
+    return new AsyncResource("hotspare").runInAsyncScope(() => this.#calls.enter(run));
   }
 
   /** Runs the work of a step, which fails if one of its calls without `await` does. */

@@ -4,6 +4,7 @@
  * either.
  */
 import { rest, sleep } from "../../../shared/clock.ts";
+import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import type { AppWorker, AppWorkerOptions, Query, WorkerPool } from "../app-worker.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import type { Slip } from "../calls/pool-calls.ts";
@@ -41,9 +42,10 @@ const PAUSE_MS = 200;
 export function runJobs(jobs: Jobs): AppWorker {
   checkJobs(jobs);
   noteJobs("defined");
+  const declaredAt = placeOfCall(traceCall(runJobs), null);
   return asJobWorker<AppWorker>((options) => {
     noteJobs("started");
-    return new JobRunner(jobs, options).run();
+    return new JobRunner(jobs, { ...options, declaredAt }).run();
   });
 }
 
@@ -58,6 +60,8 @@ export interface Culprit {
 }
 
 export interface JobRunnerOptions extends AppWorkerOptions {
+  /** File and line of `runJobs`, for errors that name no line, as those of `fetch`. */
+  readonly declaredAt?: string | null;
   /** Logs the failure of an attempt. Default: the worker's process prints it, and the host writes that to its log. */
   readonly onFailure?: (claim: ClaimedJob, error: unknown, culprit: Culprit) => void;
 }
@@ -309,7 +313,7 @@ export class JobRunner {
     if (this.#options.signal.aborted) return;
     const text = failureText(error).slice(0, MAX_ERROR_LETTERS);
     const { onFailure = printFailure } = this.#options;
-    const place = calls.slip?.place ?? calls.placeOf(error);
+    const place = calls.slip?.place ?? calls.placeOf(error) ?? this.#options.declaredAt ?? null;
     onFailure(claim, error, { call: calls.slip?.call ?? null, place, ...(isEnded && { isLate: true }) });
     if (isEnded) return;
     const { isLasting, statements } = effectsOf(error);

@@ -93,3 +93,16 @@ test("a job that ends its process is set aside after three times, and the others
   expect(all.find(({ name }) => name === "deadly")).toMatchObject({ state: "failed", token: 3 });
   expect(await effects()).toHaveLength(3);
 });
+
+test("a job inherits no async context from another one", async () => {
+  await add("entering", { count: 10 });
+  await ended();
+  expect(await effects()).toHaveLength(10);
+});
+
+test("a job whose error has no line is named with the place of its declaration", async () => {
+  await add("placeless");
+  await ended();
+  const place = expect.stringMatching(/job-worker\.ts:\d+/);
+  expect(errors).toContainEqual(expect.objectContaining({ job: "placeless", place }));
+});

@@ -1,4 +1,5 @@
 /** Jobs that work, fail, wait, and end their process. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter, once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,10 +9,20 @@ import { newJob, runJobs, type RunningJob } from "../../../../host/api/public.ts
 const bell = new EventEmitter();
 setInterval(() => bell.emit("ring"), 20).unref();
 
+const tenant = new AsyncLocalStorage<string>();
+
 const effect = (job: string) => ["insert into effect (job) values (?)", job] as const;
 
 // oxlint-disable-next-line import/no-default-export -- a worker is the default export of its module
 export default runJobs({
+  entering: {
+    run: async ({ id, complete }) => {
+      const inherited = tenant.getStore();
+      tenant.enterWith(id);
+      if (inherited === undefined) await complete(effect(id));
+    },
+  },
+  placeless: { run: () => Promise.reject(Object.assign(new TypeError("fetch failed"), { stack: "" })), retries: 0 },
   random: { run: async ({ id, pool }) => void (await pool.write(crypto.randomUUID(), effect(id))) },
   counted: { run: async ({ id, pool, token }) => void (await pool.write(`b${token}`, effect(id))) },
   /** Short at first, so that the worker claims ahead. */
