@@ -4,7 +4,7 @@
  */
 import { Readable } from "node:stream";
 import { STATUS_CODES } from "node:http";
-import type { FastifyError, FastifyReply, FastifyRequest } from "fastify";
+import { LogController, type FastifyError, type FastifyReply, type FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
@@ -103,6 +103,14 @@ export function logFailure(request: FastifyRequest, err: unknown, thrown: unknow
   const { log, method, originalUrl: path, headers } = request;
   const place = nearestPlace(thrown) ?? placeOfRoute(request);
   log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
+}
+
+/** Fastify reports the failure of an `onResponse` hook only in its log of all requests, which is off. */
+export class RequestLog extends LogController {
+  override requestCompleted(error: Error | null | undefined, request: FastifyRequest, { raw }: FastifyReply): void {
+    // An error of the connection arrives here, too, and the scope has logged it.
+    if (error && raw.writableFinished) logFailure(request, error, error);
+  }
 }
 
 /** An application may throw anything, also `null`. */

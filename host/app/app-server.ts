@@ -3,13 +3,7 @@
  * server keeps a scope for each request, and replaces the answer if the pool says that the request was not applied.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import Fastify, {
-  LogController,
-  type FastifyBaseLogger,
-  type FastifyInstance,
-  type FastifyReply,
-  type FastifyRequest,
-} from "fastify";
+import Fastify, { type FastifyBaseLogger, type FastifyInstance, type FastifyReply, type FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError, reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
@@ -36,6 +30,7 @@ import {
   logLateFailure,
   logOwnStatus,
   noteError,
+  RequestLog,
   sendNotFound,
   sendErrorResponse,
   sendProblem,
@@ -44,6 +39,7 @@ import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld, withdrawSuccess } from "./calls/held-answer.ts";
+import { passToHooks } from "./calls/leaving-answer.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { noteRoutePlace } from "./calls/route-place.ts";
@@ -103,7 +99,13 @@ export class AppServer {
     const isOfUser = !OWN_APPS.has(options.app.name);
     background.forgives = isOfUser;
     const { clock, settings = standardAppSettings } = options;
-    const watch = { background, reads: new TraceBudget(clock), databases: new CheckedDbs(slips), slips, clock };
+    const watch = {
+      background,
+      reads: new TraceBudget(clock),
+      databases: new CheckedDbs(slips, isOfUser),
+      slips,
+      clock,
+    };
     const pool = new AppPool(options.access, options.log, options.files ?? null, watch);
     installScopes(server.fastify, {
       pool,
@@ -150,7 +152,7 @@ export class AppServer {
     this.failedWrites = new FailedWrites(clock);
     this.fastify = Fastify({
       loggerInstance: log,
-      logController: new LogController({ disableRequestLogging: true }),
+      logController: new RequestLog({ disableRequestLogging: true }),
       bodyLimit: bodyLimitBytes,
       trustProxy: trustedProxies === undefined ? true : [...trustedProxies],
       routerOptions: { maxParamLength: MAX_PARAM_LENGTH },
@@ -281,10 +283,12 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope !== null && reply.statusCode < 400) slips.succeeded(scope.calls, request);
-    if (scope === null || (!scope.mustWait && !scope.mayHaveSlipped && !isHeld(reply))) return done(null, finish());
+    if (scope === null) return done(null, finish());
+    const pass = (): void => passToHooks(reply, scope.calls, payload, () => done(null, finish()));
+    if (!scope.mustWait && !scope.mayHaveSlipped && !isHeld(reply)) return pass();
     // An answer from inside the function of a call must wait for it, whether or not an `await` is there.
     if (!scope.hasThrown && CheckedDbs.present === null) slips.waited(scope.calls.open, request);
-    holdAnswer(reply, scope, { payload, send: (error) => (error === null ? done(null, finish()) : done(error)) });
+    holdAnswer(reply, scope, { payload, send: (error) => (error === null ? pass() : done(error)) });
   });
 }
 

@@ -14,6 +14,7 @@ import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
 import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
+import { hasSentAnswer } from "./calls/leaving-answer.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
 import type { Consistency } from "../commit/pool-access.ts";
@@ -250,7 +251,7 @@ export class RequestScope {
     if (method === "GET" && headers.upgrade?.toLowerCase() === "websocket")
       return "a WebSocket has many messages, so its writes take a key or null in place of the request";
     if (SAFE_METHODS.has(method)) return `a ${method} request must not write`;
-    if (this.#reply.raw.writableEnded)
+    if (this.#reply.raw.writableEnded || hasSentAnswer(this.#reply))
       return "the answer was already sent. Is an `await` missing, or a `return` before reply.send? A write that is meant to come later takes null in place of the request";
     if (!this.#names.has(name)) return null;
     return name === null

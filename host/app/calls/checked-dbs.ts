@@ -58,8 +58,10 @@ export class CheckedDbs {
   readonly #traces = new Map<string, number>();
   /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
   readonly #late = new Set<string>();
+  readonly #isOfUser: boolean;
 
-  constructor(slips: SlipLog) {
+  constructor(slips: SlipLog, isOfUser: boolean) {
+    this.#isOfUser = isOfUser;
     this.#slips = slips;
   }
 
@@ -77,6 +79,7 @@ export class CheckedDbs {
       promises: null,
     };
     if (this.#isSuspect(given, use.isWrite)) call.promises = new InnerPromises(true);
+    else if (use.isWrite && this.#isOfUser) call.promises = new InnerPromises(false);
     let value: Value;
     let failure: { readonly error: unknown } | null = null;
     const outer = CheckedDbs.present;

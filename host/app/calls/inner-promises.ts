@@ -1,6 +1,6 @@
 /**
  * The promises that arise while the function of a write or read runs, as by `items.forEach(async …)`. They hide its errors,
- * and do its work after its end. Watching makes promises slower, so it begins only when there is a reason.
+ * and do its work after its end. Watching makes promises slower, so a read begins it only when there is a reason.
  */
 import { inspect } from "node:util";
 import { promiseHooks } from "node:v8";
@@ -9,6 +9,9 @@ import { HotspareError } from "../../../shared/errors.ts";
 const UNFINISHED =
   "The function passed to write or read started a promise that has failed or not ended, as with forEach(async …) or then. " +
   "Use a `for` loop without async, and await everything else before the call";
+const THROWN =
+  "An async function has thrown inside the function passed to write, so the write is undone. " +
+  "Remove `async` from it, or await it outside of the write";
 /** Node.js tells the state of a promise at once only in this text. */
 const STATE = /^[^{]*\{\s*<(pending|rejected)>/;
 
@@ -21,8 +24,11 @@ export class InnerPromises {
   #thrown: { readonly error: unknown } | null = null;
   /** Promises that settled directly after a statement had failed. */
   readonly #suspects = new Map<Promise<unknown>, unknown>();
+  readonly #settled = new Set<Promise<unknown>>();
+  /** Whether somebody awaits or catches a promise. The failure of another one may reach that later. */
+  #isFollowed = false;
 
-  /** @param isStrict whether every promise must have succeeded at the end, and not only those around a failed statement. */
+  /** @param isStrict whether every promise must have succeeded at the end, also one that is open or caught. */
   constructor(isStrict: boolean) {
     const init = (promise: Promise<unknown>): void => {
       this.#unfinished ??= new HotspareError("HS_WRITE_ASYNC", {}, { message: UNFINISHED });
@@ -31,8 +37,12 @@ export class InnerPromises {
     const settled = (promise: Promise<unknown>): void => {
       if (this.#thrown !== null) this.#suspects.set(promise, this.#thrown.error);
       this.#thrown = null;
+      this.#settled.add(promise);
     };
-    const added = (promise: Promise<unknown>): void => void this.#promises.add(promise);
+    const added = (promise: Promise<unknown>, parent?: Promise<unknown>): void => {
+      this.#promises.add(promise);
+      this.#isFollowed ||= parent !== undefined;
+    };
     this.#stop = promiseHooks.createHook({ init: isStrict ? init : added, settled }) as () => void;
   }
 
@@ -53,9 +63,16 @@ export class InnerPromises {
     return failure;
   }
 
+  get #hasThrown(): boolean {
+    return (
+      !this.#isFollowed && [...this.#settled].some((one) => this.#promises.has(one) && stateOf(one) === "rejected")
+    );
+  }
+
   #failure(): { readonly error: unknown } | null {
     for (const [promise, error] of this.#suspects) if (stateOf(promise) === "rejected") return { error };
-    if (this.#unfinished === null) return null;
+    if (this.#unfinished === null)
+      return this.#hasThrown ? { error: new HotspareError("HS_WRITE_ASYNC", {}, { message: THROWN }) } : null;
     return [...this.#promises].some((promise) => stateOf(promise) !== undefined) ? { error: this.#unfinished } : null;
   }
 }

@@ -163,7 +163,8 @@ export default (async (app, { pool }) => {
   });
   app.post("/async-in-batch", (request) => pool.write(request, async () => 1));
   app.post("/mail-inside", async (request) => {
-    await pool.write(request, () => void Promise.reject(new Error("no address")));
+    const mail = async (): Promise<unknown> => JSON.parse(await Promise.resolve("no address"));
+    await pool.write(request, () => void mail());
     await new Promise(setImmediate);
     return "sent";
   });
@@ -528,6 +529,14 @@ export default (async (app, { pool }) => {
     const insert = async (db: Db, name: string) => db.prepare(INSERT).run(name);
     return pool.write(request, (db) => ["half", "taken"].forEach((name) => insert(db, name)));
   });
+  app.post("/helper-throws", (request) => {
+    const insert = async (db: Db, text: string) => db.prepare(INSERT).run(JSON.parse(text) as string);
+    return pool.write(request, (db) => ['"half"', "{"].forEach((text) => insert(db, text)));
+  });
+  app.post("/helper-caught", (request) => {
+    const mail = async (): Promise<unknown> => JSON.parse("{");
+    return pool.write(request, (db) => void [db.prepare(INSERT).run("no mail"), mail().catch(String)]);
+  });
   app.post("/helper-waits", (request) => {
     const insert = async (db: Db) => db.prepare(INSERT).run(await Promise.resolve("half"));
     return pool.write(request, (db) => void insert(db));
@@ -552,6 +561,17 @@ export default (async (app, { pool }) => {
       void once(events, "never").then(String);
     }),
   );
+  const onSend = async (request: FastifyRequest, _reply: FastifyReply, payload: unknown): Promise<unknown> => {
+    await pool.write(request, "session", add(`session of ${request.url}`));
+    return payload;
+  };
+  app.post("/behind-hook", { onSend }, async (request, reply) => {
+    void reply.code(403).send("forbidden");
+    await pool.write(request, add("forbidden"));
+    return {};
+  });
+  app.post("/twice-behind-hook", { onSend }, async (_request, reply) => void reply.code(201).send("made"));
+  app.post("/after-response", { onResponse: async (): Promise<unknown> => JSON.parse("{") }, () => ({}));
   app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
   app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));
   app.post("/iterator-inside", (request) => pool.write(request, (db) => ({ rows: db.prepare("select 1").iterate() })));

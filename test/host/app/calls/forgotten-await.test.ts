@@ -499,6 +499,7 @@ it.each(["/late", "/timer", "/event", "/file"])(
 it.each([
   ["/each", "forEach", "UNIQUE constraint failed"],
   ["/each-helper", "const insert", "UNIQUE constraint failed"],
+  ["/helper-throws", "pool.write", "Remove `async`"],
   ["/each-waits", "forEach", "Use a `for` loop"],
   ["/each-throws", "forEach", "Use a `for` loop"],
   ["/each-then", ".then(", "Use a `for` loop"],
@@ -563,6 +564,28 @@ it("a write begins just after the handler has caught an earlier failure", async 
 it("a write does not begin after a check without `await` has failed", async () => {
   expect(await post("/unchecked")).toBe("401");
   expect(await names()).not.toContain("intruder");
+});
+
+it("a write commits if its function catches the failure of a helper", async () => {
+  expect(await post("/helper-caught")).toBe("200");
+  expect(await names()).toContain("no mail");
+});
+
+it("a handler cannot write after its answer while a hook delays that, but the hook can", async () => {
+  expect(await post("/behind-hook")).toBe("403");
+  expect(await names()).toContain("session of /behind-hook");
+  expect(await names()).not.toContain("forbidden");
+  await until(() => JSON.stringify(logged).includes(placeOf("/behind-hook", "pool.write")));
+});
+
+it("a hook sees one answer of a handler that does not return its reply", async () => {
+  const answer = await fetch(`${address}/twice-behind-hook`, { method: "POST" });
+  expect([answer.status, await answer.text()]).toEqual([201, "made"]);
+});
+
+it("a hook that fails after the response is named with its line", async () => {
+  expect(await post("/after-response")).toBe("200");
+  await until(() => logged.some(({ place }) => place?.includes(placeOf("/after-response", "JSON.parse"))));
 });
 
 it("any other unhandled error ends the process, as in Node.js", async () => {
