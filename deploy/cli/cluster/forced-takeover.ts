@@ -37,6 +37,8 @@ export interface ForcedTakeover {
   readonly entering: string | null;
   /** The host that may serve although it takes no messages from here, and why it takes none; `null`: there is none. */
   readonly unheard: string | null;
+  /** Whether a host has records that the vault lacks. */
+  readonly isVaultOld: boolean;
 }
 
 export interface ForcedOrder {
@@ -82,6 +84,9 @@ export function planTakeover(
       fence: newestFence(snapshot, pool),
       ranked,
       entering,
+      isVaultOld: snapshot.hosts.some(({ host }) =>
+        poolEntryAt(snapshot, host.id, pool)?.alarm?.startsWith("HS_VAULT_BEHIND"),
+      ),
       unheard: serving === null ? unheardPrimary(snapshot, pool) : null,
     };
   const judged = to === null ? ranked : ranked.filter(({ host }) => host === to);
@@ -125,7 +130,9 @@ export function consequences(takeover: ForcedTakeover): readonly string[] {
     ...(entering === null || entering.startsWith(`${target} `)
       ? []
       : [`${entering}, and would serve after that. ${target} begins it anew: better wait.`]),
-    "No acknowledged write is lost: the journal contains it, and the new primary reads the journal before it serves.",
+    takeover.isVaultOld
+      ? "The vault is older than the data of a host, so acknowledged writes may be lost. Run `hotspare doctor` first."
+      : "No acknowledged write is lost: the journal contains it, and the new primary reads the journal before it serves.",
     "The proxies send requests in progress again. If that is impossible, the client learns that the outcome is unknown. Clients that bypass the proxies find out by repeating the request with the same key.",
   ];
 }

@@ -144,7 +144,7 @@ export function unserved(
   const finding = bad(
     all ? "No host serves." : `${namesOf(waiting)} ${waiting.length === 1 ? "is" : "are"} not served.`,
     `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
-    ...(isVaultOld ? [NEWEST_VAULT] : []),
+    ...(isVaultOld ? [pools.length === 1 ? NEWEST_VAULT : NEWEST_POOLS] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
     ...hostsBack(hosts, around),
     ...waiting
@@ -169,6 +169,12 @@ const SAME_SECRET = step(
 const NEWEST_VAULT = step(
   "Put the newest vault back.",
   "If it is lost, docs/troubleshooting.md says how to go on.",
+  "hotspare doctor",
+);
+
+const NEWEST_POOLS = step(
+  "Ask the doctor what to put back.",
+  "Some pools may have written to the older vault since, so keep both vaults.",
   "hotspare doctor",
 );
 

@@ -58,6 +58,12 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^mount the share at \/vault/,
   ],
   [
+    "a folder of the vault belongs to another user",
+    { vault: { ...away, code: "HS_VAULT_UNSUITABLE", reason: "EACCES: permission denied" } },
+    /permission denied$/,
+    /^give all folders of \/vault to the user of the hosts/,
+  ],
+  [
     "a bucket refuses the key",
     {
       hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: ENOENT" }, unwritten),

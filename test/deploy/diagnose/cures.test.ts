@@ -371,6 +371,48 @@ describe("the doctor's first advice helps when", () => {
   });
 });
 
+describe("the doctor's advice keeps the writes of two vaults", () => {
+  afterAll(() => nodes.end());
+
+  test("one pool has stopped on an old copy of the vault, and another one has written to it", async () => {
+    const extra = "pools: [{ id: main, routes: [{ path: / }] }, { id: other, routes: [{ path: /spaces/since }] }]";
+    nodes = await Nodes.make({ hosts: 2, proxies: 1, extra });
+    nodes.startAll();
+    await nodes.served();
+    const [vault, newest, backup] = ["vault", "newest", "backup"].map((name) => join(nodes.folder, name)) as [
+      string,
+      string,
+      string,
+    ];
+    const whileStopped = async (work: () => void): Promise<void> => {
+      await Promise.all(HOSTS.map((id) => nodes.signal(id, "SIGTERM")));
+      work();
+      for (const id of HOSTS) nodes.start(id);
+    };
+    const main = (folder: string): string => join(folder, "pools", "main");
+    await whileStopped(() => cpSync(main(vault), backup, { recursive: true }));
+    expect((await put("before", "{}")).ok).toBe(true);
+    await whileStopped(() => {
+      cpSync(vault, newest, { recursive: true });
+      rmSync(main(vault), { recursive: true });
+      renameSync(backup, main(vault));
+    });
+    expect((await put("since", "{}")).ok).toBe(true);
+
+    const cure =
+      "run hotspare checkpoint --pool other, stop all hosts, move pools/main out of it, copy pools/main from the newest vault with cp -a, and start the hosts";
+    await until(async () => (await errorsAt("host-a")).some(({ mend }) => mend.includes(cure)), PATIENTLY);
+    const words = ["checkpoint", "--pool", "other", "--config", nodes.configOf("host-a")];
+    expect(await hotspare(words, { clock: systemClock, env: process.env })).toMatchObject({ code: 0 });
+    await whileStopped(() => {
+      renameSync(main(vault), backup);
+      cpSync(main(newest), main(vault), { recursive: true });
+    });
+    await contentAt("host-a");
+    for (const name of ["before", "since"]) expect((await fetch(`${nodes.url()}/spaces/${name}`)).status).toBe(200);
+  });
+});
+
 describeWith(["faketime"], "the doctor's first advice helps when a clock is wrong", () => {
   beforeAll(async () => {
     const moved = (clocks = new WallClocks());

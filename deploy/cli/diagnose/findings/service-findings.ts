@@ -59,11 +59,27 @@ function fenced(facts: DoctorFacts): readonly FindingLine[] {
 /** Somebody put an old copy of the vault back, or the share lost its last writes. */
 function behind(facts: DoctorFacts): readonly FindingLine[] {
   const ahead = reportedPools(facts).filter(({ alarm }) => isBehind(alarm));
+  const isServed = (pool: string): boolean =>
+    facts.status.pools.some(({ id, state }) => id === pool && state === "serving");
+  // Each kind has its own cure.
+  return [true, false].flatMap((kind) =>
+    behindAlike(
+      ahead.filter(({ pool }) => isServed(pool) === kind),
+      kind,
+      facts,
+    ),
+  );
+}
+
+function behindAlike(
+  ahead: ReturnType<typeof reportedPools>,
+  isServed: boolean,
+  facts: DoctorFacts,
+): readonly FindingLine[] {
   if (ahead.length === 0) return [];
   const pools = [...new Set(ahead.map(({ pool }) => pool))];
   const hosts = [...new Set(ahead.map(({ host }) => host))].join(", ");
   const text = `the vault is older than the data of ${hosts}: it lacks writes of ${pools.join(", ")}`;
-  const isServed = facts.status.pools.some(({ id, state }) => pools.includes(id) && state === "serving");
   const guide = "docs/troubleshooting.md, When the vault is older than the hosts";
   // A primary whose term has not ended has all that they have, and its checkpoint closes the gap.
   const primaries = ahead.map(({ pool, fence, slot }) =>
@@ -79,8 +95,19 @@ function behind(facts: DoctorFacts): readonly FindingLine[] {
       ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again`
       : isServed
         ? `keep the data folder of ${hosts}: it may have the only copy of these writes; see ${guide}`
-        : `stop all hosts, put the newest vault back, and start them. If it is lost, keep all data folders, and see ${guide}`;
+        : `${putBack(pools, facts)}. If it is lost, keep all data folders, and see ${guide}`;
   return [passingError("vault", text, mend, { states: pools.map(trouble.behind) })];
+}
+
+/** Other pools may have written to the older vault since, so that neither vault has everything. */
+function putBack(behindPools: readonly string[], { status }: DoctorFacts): string {
+  const others = status.pools.filter(({ id }) => !behindPools.includes(id));
+  if (others.length === 0) return "stop all hosts, put the newest vault back, and start them";
+  const checkpoints = others
+    .filter(({ state }) => state === "serving")
+    .map(({ id }) => `run hotspare checkpoint --pool ${id}, `);
+  const folders = behindPools.map((id) => `pools/${id}`).join(" and ");
+  return `keep this vault: other pools may have written to it since. Instead ${checkpoints.join("")}stop all hosts, move ${folders} out of it, copy ${folders} from the newest vault with cp -a, and start the hosts`;
 }
 
 /** Returns findings for a pool that operators exported or that one host serves alone; `null`: neither. */

@@ -139,6 +139,8 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
     );
   const [denied = "", command] = reason.split(CURE);
   if (command !== undefined) return lastingError(SUBJECT, denied, `run ${command}`, links);
+  if (needed && !isBucket(directory) && /EACCES|permission denied/i.test(reason))
+    return lasting(`give all folders of ${directory} to the user of the hosts, and run the doctor as that user`);
   if (needed)
     return lasting(
       `${isBucket(directory) ? BUCKET_CURE : `mount the share at ${directory}`}; do not run hotspare init to avoid this error${isBucket(directory) ? "" : MADE_BELOW}`,

@@ -27,7 +27,12 @@ export function visibilityFindings(facts: DoctorFacts): readonly FindingLine[] {
   const [away, others] = [hosts.filter(isAway(facts)), hosts.filter((host) => !isAway(facts)(host))];
   return [
     ...starting.map(({ host: { id } }) =>
-      passingError(SUBJECT, `${id} is starting`, "wait some seconds", { states: [trouble.unwritable(id)] }),
+      passingError(
+        SUBJECT,
+        `${id} is starting`,
+        `wait some seconds. If it starts again and again, read the log of ${id}`,
+        { states: [trouble.unwritable(id)] },
+      ),
     ),
     ...withoutVault(away, others.length === 0, facts),
     ...others.flatMap((host) => [...ownReport(host, facts), ...visibleFromHere(host, facts)]),
