@@ -39,7 +39,7 @@ import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld, withdrawSuccess } from "./calls/held-answer.ts";
-import { passToHooks } from "./calls/leaving-answer.ts";
+import { deferReady } from "./calls/defer-ready.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { noteRoutePlace } from "./calls/route-place.ts";
@@ -127,14 +127,18 @@ export class AppServer {
     warnOfListening(server.fastify, options.log, () => isLoading);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
+    const allowReady = deferReady(server.fastify);
     try {
-      await server.fastify.register(async (app) => {
-        // Each host would end with the same failure of a timer.
-        await background.enter(() => options.app.register(app, { pool, settings, clock }));
+      // Each host would end with the same failure of a timer, also of one that a plugin or `onReady` starts.
+      await background.enter(async () => {
+        await server.fastify.register(async (app) => {
+          await background.enter(() => options.app.register(app, { pool, settings, clock }));
+        });
+        for (const context of contexts) replaceDefaultParsers(context);
+        answerUnknownRoutes(server.fastify);
+        allowReady();
+        await server.fastify.ready();
       });
-      for (const context of contexts) replaceDefaultParsers(context);
-      answerUnknownRoutes(server.fastify);
-      await server.fastify.ready();
     } catch (error) {
       throw appFailure(options.app.name, error);
     }
@@ -215,7 +219,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       const force = (answer: FastifyReply, failure: HotspareError): void => forceFields(answer, failure, access);
       const scope = new RequestScope(request, reply, force, (slip) => slips.failed(slip, request));
       scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
-      scope.calls.forgives = isOfUser;
+      scope.watch(isOfUser);
       pool.enter(request, scope);
       const begin = (): void => {
         const late = staleHostError(request, access);
@@ -284,7 +288,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope !== null && reply.statusCode < 400) slips.succeeded(scope.calls, request);
     if (scope === null) return done(null, finish());
-    const pass = (): void => passToHooks(reply, scope.calls, payload, () => done(null, finish()));
+    const pass = (): void => scope.answer.pass(payload, () => done(null, finish()));
     if (!scope.mustWait && !scope.mayHaveSlipped && !isHeld(reply)) return pass();
     // An answer from inside the function of a call must wait for it, whether or not an `await` is there.
     if (!scope.hasThrown && CheckedDbs.present === null) slips.waited(scope.calls.open, request);

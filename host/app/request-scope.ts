@@ -14,7 +14,7 @@ import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
 import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
-import { hasSentAnswer } from "./calls/leaving-answer.ts";
+import { LeavingAnswer } from "./calls/leaving-answer.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
 import type { Consistency } from "../commit/pool-access.ts";
@@ -29,6 +29,7 @@ const DOUBTFUL_CODES: ReadonlySet<string> = new Set(["HS_OUTCOME_UNKNOWN", "HS_K
 
 export class RequestScope {
   readonly calls: PoolCalls;
+  readonly answer: LeavingAnswer;
   /** Whether the handler or a hook has failed, so that its answer is an error already. */
   hasThrown = false;
   /** Whether that failure is one of a call that was not awaited, which the log has already. */
@@ -74,9 +75,10 @@ export class RequestScope {
       tell,
       request: () => this.line,
       mayRepeat: () => !this.#mustNotRepeat && !isSafe,
-      isOver: () => raw.writableEnded || raw.destroyed,
+      isOver: () => raw.writableEnded || raw.destroyed || this.answer.hasLeft,
       ...(isSafe && { onFirst: hold }),
     });
+    this.answer = new LeavingAnswer(reply, this.calls);
     this.#identity = identify(request.raw);
     this.#hash = this.#identity.key && !isSafe ? new RequestHash(request.raw) : null;
   }
@@ -114,6 +116,13 @@ export class RequestScope {
    */
   get mayHaveSlipped(): boolean {
     return this.#hasReturned && !this.calls.hasWritten && this.#failure === null && this.#reply.statusCode < 400;
+  }
+
+  /** Call it before any code of the application runs. Only that of a user may have slips. */
+  watch(isOfUser: boolean): void {
+    this.calls.forgives = isOfUser;
+    if (isOfUser && !SAFE_METHODS.has(this.#request.method))
+      this.answer.watch(() => !this.#hasReturned && this.calls.haveEnded);
   }
 
   /** Call it with the result of the handler, before Fastify gets that. */
@@ -183,6 +192,7 @@ export class RequestScope {
     if (this.#failure !== null) throw this.#failure;
     const { key, firstSentLogTimeMs } = this.#identity;
     const misuse = this.#misuse(name);
+    this.answer.hasRefused ||= this.answer.isSent;
     if (misuse) throw new HotspareError("HS_WRITE_MISUSE", { reason: misuse });
     const requestHash = this.#hash?.digest();
     this.#names.add(name);
@@ -251,7 +261,7 @@ export class RequestScope {
     if (method === "GET" && headers.upgrade?.toLowerCase() === "websocket")
       return "a WebSocket has many messages, so its writes take a key or null in place of the request";
     if (SAFE_METHODS.has(method)) return `a ${method} request must not write`;
-    if (this.#reply.raw.writableEnded || hasSentAnswer(this.#reply))
+    if (this.#reply.raw.writableEnded || this.answer.isSent)
       return "the answer was already sent. Is an `await` missing, or a `return` before reply.send? A write that is meant to come later takes null in place of the request";
     if (!this.#names.has(name)) return null;
     return name === null

@@ -88,9 +88,10 @@ export function nearestPlace(error: unknown): string | null {
   return isOfBatch(error) ? (ofCall ?? foreignPlace(error)) : (foreignPlace(error) ?? ofCall);
 }
 
-/** The store refuses a write after its function has left the scope of its caller. That stack ends at whoever began the batch. */
+/** The store refuses a write after its function has ended. That stack ends at whoever began the batch. */
 const isOfBatch = ({ code, stack = "" }: Partial<NodeJS.ErrnoException>): boolean =>
-  String(code).startsWith("HS_WRITE_") && !stack.includes("runInAsyncScope");
+  String(code).startsWith("HS_WRITE_") &&
+  foreignPlace({ stack: stack.slice(0, stack.indexOf("runInAsyncScope") + 1) }) === null;
 
 const foreignPlace = (traced: unknown): string | null =>
   placesOf(traced).find((place) => !isOwn(place) && !isLibrary(place)) ?? null;

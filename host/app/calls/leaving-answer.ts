@@ -1,27 +1,74 @@
 /**
- * An `onSend` hook of the application may delay an answer, which Fastify counts as unsent meanwhile. A handler without `return`
- * would then write after its refusal, and answer twice. So the answer counts as sent for the handler. For the hooks it does not:
- * they may store a session, or fail.
+ * Hooks of the application, and the host's wait for calls, may delay an answer, which Fastify counts as unsent meanwhile. A handler
+ * without `return` would then write after its refusal, and answer twice. So the answer counts as sent for the handler. For the
+ * hooks it does not: they may store a session, or fail.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { FastifyReply } from "fastify";
 import { PoolCalls } from "./pool-calls.ts";
 
-const inHooks = new AsyncLocalStorage<FastifyReply>();
-const delayed = new WeakMap<FastifyReply, PoolCalls>();
+const inHooks = new AsyncLocalStorage<LeavingAnswer>();
 
-/** Returns whether the present code has sent an answer that hooks still delay. */
-export const hasSentAnswer = (reply: FastifyReply): boolean =>
-  delayed.get(reply) === PoolCalls.present && inHooks.getStore() !== reply;
+export class LeavingAnswer {
+  /** Whether a write came after the answer. Its error must not take the place of that. */
+  hasRefused = false;
+  readonly #reply: FastifyReply;
+  readonly #calls: PoolCalls;
+  #isDelayed = false;
+  #isPassed = false;
 
-/** Gives an answer to the hooks of the application. */
-export function passToHooks(reply: FastifyReply, calls: PoolCalls, payload: unknown, runHooks: () => void): void {
-  // The handler of a stream goes on with its work.
-  const isWhole = typeof payload !== "object" || payload === null || payload instanceof Uint8Array;
-  if (!calls.forgives || !isWhole) return runHooks();
-  inHooks.run(reply, runHooks);
-  if (reply.sent) return;
-  delayed.set(reply, calls);
-  const isSent = (): boolean => Reflect.get(Object.getPrototypeOf(reply) as object, "sent", reply) === true;
-  Object.defineProperty(reply, "sent", { get: () => isSent() || hasSentAnswer(reply), configurable: true });
+  constructor(reply: FastifyReply, calls: PoolCalls) {
+    this.#reply = reply;
+    this.#calls = calls;
+  }
+
+  /** Whether the present code has sent an answer that is still delayed. */
+  get isSent(): boolean {
+    return this.#isDelayed && this.#calls === PoolCalls.present && inHooks.getStore() !== this;
+  }
+
+  /** The same, and the host has let it go: a failure of the present code comes too late for it. */
+  get hasLeft(): boolean {
+    return this.#isPassed && this.isSent;
+  }
+
+  /** Watches the first answer. A refusal counts at once. A success does if `isDone`: a helper without `await` may still write. */
+  watch(isDone: () => boolean): void {
+    const reply = this.#reply;
+    const [send, callNotFound] = [reply.send.bind(reply), reply.callNotFound.bind(reply)];
+    let isFirst = true;
+    reply.send = (payload) => {
+      const counts =
+        isFirst && !isStreamed(payload) && (reply.statusCode >= 400 || payload instanceof Error || isDone());
+      isFirst = false;
+      return counts ? this.#send(() => send(payload)) : send(payload);
+    };
+    reply.callNotFound = () => this.#send(callNotFound);
+  }
+
+  /** Gives an answer to the `onSend` hooks of the application. */
+  pass(payload: unknown, runHooks: () => void): void {
+    if (!this.#calls.forgives || isStreamed(payload)) return runHooks();
+    this.#isPassed = true;
+    this.#send(runHooks);
+  }
+
+  #send<Result>(run: () => Result): Result {
+    const reply = this.#reply;
+    const result = inHooks.run(this, run);
+    if (reply.sent) return result;
+    this.#isDelayed = true;
+    const earlier = this.#calls.lastFailure;
+    // The handler may still answer with the failure of a call for which the answer has waited.
+    const givesWay = (): boolean => !this.#isPassed && !this.hasRefused && this.#calls.lastFailure !== earlier;
+    const hasEnded = (): boolean => Reflect.get(Object.getPrototypeOf(reply) as object, "sent", reply) === true;
+    Object.defineProperty(reply, "sent", { get: () => hasEnded() || (this.isSent && !givesWay()), configurable: true });
+    return result;
+  }
 }
+
+/** The handler of a stream goes on with its work. */
+const isStreamed = (payload: unknown): boolean =>
+  typeof payload === "object" &&
+  payload !== null &&
+  ("pipe" in payload || "getReader" in payload || "bodyUsed" in payload);

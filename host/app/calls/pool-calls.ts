@@ -119,7 +119,12 @@ export class PoolCalls {
 
   /** Whether no call runs, and none has failed without anybody who handles it. */
   get isQuiet(): boolean {
-    return this.#running.size === 0 && this.#slips.size === 0 && this.#fresh === 0;
+    return this.haveEnded && this.#fresh === 0;
+  }
+
+  /** The same, but a call may have failed in this moment. */
+  get haveEnded(): boolean {
+    return this.#running.size === 0 && this.#slips.size === 0;
   }
 
   /** The calls that still run. After a failure awaited ones do not count, because `Promise.all` has left them behind. */

@@ -193,3 +193,14 @@ it("the host's log names a hook that waits for the application to listen", async
   const reason = expect.stringMatching(/^use pool\.on.* at .*app-error\.test\.ts:/);
   expect(lines).toContainEqual(expect.objectContaining({ reason }));
 });
+
+it("an application that asks to hear when it is ready loads, and hears of it", async () => {
+  const heard: Promise<unknown>[] = [];
+  const register: App = async (app) => {
+    heard.push(Promise.resolve(app.ready().then(() => "then")), new Promise((resolve) => app.ready(resolve)));
+  };
+  const app = { name: "test", register, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  expect(await Promise.all(heard)).toEqual(["then", undefined]);
+  await own.close();
+});

@@ -5,6 +5,7 @@ import { createReadStream } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
@@ -571,6 +572,30 @@ export default (async (app, { pool }) => {
     return {};
   });
   app.post("/twice-behind-hook", { onSend }, async (_request, reply) => void reply.code(201).send("made"));
+  const refusals: Readonly<Record<string, (request: FastifyRequest, reply: FastifyReply) => Promise<unknown>>> = {
+    caught: (request, reply) => pool.write(request, "pay", bad).catch(() => void reply.code(402).send("no")),
+    "caught-200": (request, reply) => pool.write(request, "pay", bad).catch(() => void reply.send("no")),
+    "in-read": (request, reply) => pool.read(request, () => void reply.code(404).send("no")),
+    object: async (_request, reply) => void reply.code(403).send({}),
+    error: async (_request, reply) => void reply.send(Object.assign(new Error("no"), { statusCode: 401 })),
+  };
+  const slowly = (_request: unknown, _reply: unknown, value: unknown) => nextTurn(value);
+  for (const [name, refuse] of Object.entries(refusals))
+    app.post(`/no-return/${name}`, { preSerialization: slowly, onError: slowly }, async (request, reply) => {
+      await refuse(request, reply);
+      return await pool.write(request, add(`shipped ${name}`));
+    });
+  const failsMail = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
+    events.emit("mail");
+    return await onSend(request, reply, await nextTurn(payload));
+  };
+  app.post("/mail-behind-hook", { onSend: failsMail }, async (request) => {
+    await pool.write(request, add("ordered"));
+    void once(events, "mail").then((): unknown => JSON.parse("{"));
+    return "ok";
+  });
+  app.addHook("onReady", async () => void once(events, "tick").then((): unknown => JSON.parse("{")));
+  app.post("/tick", () => events.emit("tick"));
   app.post("/after-response", { onResponse: async (): Promise<unknown> => JSON.parse("{") }, () => ({}));
   app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
   app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));

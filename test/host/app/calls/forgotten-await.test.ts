@@ -588,6 +588,28 @@ it("a hook that fails after the response is named with its line", async () => {
   await until(() => logged.some(({ place }) => place?.includes(placeOf("/after-response", "JSON.parse"))));
 });
 
+it.each([
+  ["caught", "402"],
+  ["caught-200", "200"],
+  ["in-read", "404"],
+  ["object", "403"],
+  ["error", "401"],
+])("a refusal without `return` stands, and no write follows it: %s", async (name, status) => {
+  expect(await post(`/no-return/${name}`)).toBe(status);
+  expect(await names()).not.toContain(`shipped ${name}`);
+});
+
+it("a helper that fails while a hook delays the answer is only logged", async () => {
+  expect(await post("/mail-behind-hook")).toBe("200");
+  await until(() => missing().length > 0);
+});
+
+it("a task that onReady has begun ends no host", async () => {
+  await post("/tick");
+  expect(await names()).toContain("taken");
+  await until(() => missing().length > 0);
+});
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/full-disk").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");

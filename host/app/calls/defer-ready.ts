@@ -1,0 +1,17 @@
+/** `app.ready()` in a plugin would end the loading before the host has added its own parts, and the host would wait for ever. */
+import type { FastifyInstance } from "fastify";
+
+/** Holds such calls. Returns a function that lets them go, after the loading. */
+export function deferReady(fastify: FastifyInstance): () => void {
+  const loaded = Promise.withResolvers<void>();
+  // Each context has a function of its own.
+  fastify.addHook("onRegister", (context) => {
+    const ready = context.ready.bind(context);
+    const deferred = (listener?: (error: Error | null) => void): unknown =>
+      listener === undefined
+        ? loaded.promise.then(() => ready())
+        : void loaded.promise.then(() => void ready(listener));
+    context.ready = deferred as FastifyInstance["ready"];
+  });
+  return loaded.resolve;
+}
