@@ -59,7 +59,11 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
   ],
   [
     "a folder of the vault belongs to another user",
-    { vault: { ...away, code: "HS_VAULT_UNSUITABLE", reason: "EACCES: permission denied" } },
+    {
+      hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: EACCES" }, unwritten),
+      status: statusWith("waiting"),
+      vault: { ...away, code: "HS_VAULT_UNWRITABLE", reason: "EACCES: permission denied" },
+    },
     /permission denied$/,
     /^give all folders of \/vault to the user of the hosts/,
   ],
