@@ -136,7 +136,6 @@ export class AppServer {
         });
         for (const context of contexts) replaceDefaultParsers(context);
         answerUnknownRoutes(server.fastify);
-        allowReady();
         await server.fastify.ready();
       });
     } catch (error) {
@@ -145,6 +144,7 @@ export class AppServer {
     if (isOfUser) guardSocketListeners(contexts, watch);
     isLoading = false;
     pool.open();
+    allowReady();
     return server;
   }
 

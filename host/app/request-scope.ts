@@ -192,7 +192,7 @@ export class RequestScope {
     if (this.#failure !== null) throw this.#failure;
     const { key, firstSentLogTimeMs } = this.#identity;
     const misuse = this.#misuse(name);
-    this.answer.hasRefused ||= this.answer.isSent;
+    this.answer.noteWrite();
     if (misuse) throw new HotspareError("HS_WRITE_MISUSE", { reason: misuse });
     const requestHash = this.#hash?.digest();
     this.#names.add(name);

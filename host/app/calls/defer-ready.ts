@@ -1,7 +1,10 @@
 /** `app.ready()` in a plugin would end the loading before the host has added its own parts, and the host would wait for ever. */
 import type { FastifyInstance } from "fastify";
 
-/** Holds such calls. Returns a function that lets them go, after the loading. */
+/**
+ * Holds such calls. Returns a function that lets them go. Call that only after the server is ready: Fastify gives an error of the
+ * loading to the first who asks, and the host would then serve routes without their hooks.
+ */
 export function deferReady(fastify: FastifyInstance): () => void {
   const loaded = Promise.withResolvers<void>();
   // Each context has a function of its own.
@@ -9,7 +12,7 @@ export function deferReady(fastify: FastifyInstance): () => void {
     const ready = context.ready.bind(context);
     const deferred = (listener?: (error: Error | null) => void): unknown =>
       listener === undefined
-        ? loaded.promise.then(() => ready())
+        ? loaded.promise.then(() => context)
         : void loaded.promise.then(() => void ready(listener));
     context.ready = deferred as FastifyInstance["ready"];
   });

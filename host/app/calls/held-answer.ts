@@ -67,14 +67,18 @@ const OF_SUCCESS = ["location", "authorization", "cache-control", "etag", "conte
 export function withdrawSuccess(reply: FastifyReply, kept: object | null): void {
   setHead(reply, 500, kept ?? reply.getHeaders());
   if (kept === null) for (const name of OF_SUCCESS) reply.removeHeader(name);
+  reply.raw.statusMessage = "";
+  // The handler may still run, and answer again before a slow error handler does.
+  withholdCookies(reply, (status) => (status < 300 ? 500 : status));
+}
+
+export function withholdCookies(reply: FastifyReply, statusFor = (status: number): number => status): void {
   const { raw } = reply;
-  raw.statusMessage = "";
   const writeHead = raw.writeHead.bind(raw);
   // Plugins add the cookies of the handler in their own hooks, which run later.
   raw.writeHead = (status: number, ...head: readonly unknown[]): typeof raw => {
     reply.removeHeader("set-cookie");
-    // The handler may still run, and answer again before a slow error handler does.
-    return Reflect.apply(writeHead, raw, [status < 300 ? 500 : status, ...head]) as typeof raw;
+    return Reflect.apply(writeHead, raw, [statusFor(status), ...head]) as typeof raw;
   };
 }
 

@@ -5,13 +5,14 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import type { FastifyReply } from "fastify";
+import { withholdCookies } from "./held-answer.ts";
 import { PoolCalls } from "./pool-calls.ts";
 
 const inHooks = new AsyncLocalStorage<LeavingAnswer>();
 
 export class LeavingAnswer {
   /** Whether a write came after the answer. Its error must not take the place of that. */
-  hasRefused = false;
+  #hasRefused = false;
   readonly #reply: FastifyReply;
   readonly #calls: PoolCalls;
   #isDelayed = false;
@@ -38,11 +39,14 @@ export class LeavingAnswer {
     const [send, callNotFound] = [reply.send.bind(reply), reply.callNotFound.bind(reply)];
     let isFirst = true;
     reply.send = (payload) => {
+      this.#goesOn();
       const counts =
         isFirst && !isStreamed(payload) && (reply.statusCode >= 400 || payload instanceof Error || isDone());
       isFirst = false;
       return counts ? this.#send(() => send(payload)) : send(payload);
     };
+    const code = reply.code.bind(reply);
+    reply.code = reply.status = ((status: number) => (this.isSent && reply.sent ? reply : code(status))) as typeof code;
     reply.callNotFound = () => this.#send(callNotFound);
   }
 
@@ -53,6 +57,18 @@ export class LeavingAnswer {
     this.#send(runHooks);
   }
 
+  /** Call it before each write of the request. */
+  noteWrite(): void {
+    this.#hasRefused ||= this.isSent;
+    this.#goesOn();
+  }
+
+  /** A handler that goes on after its refusal may have logged the client in. */
+  #goesOn(): void {
+    const mayRefuse = this.#reply.statusCode >= 300 || this.#calls.lastFailure !== null;
+    if (this.isSent && !this.#isPassed && mayRefuse) withholdCookies(this.#reply);
+  }
+
   #send<Result>(run: () => Result): Result {
     const reply = this.#reply;
     const result = inHooks.run(this, run);
@@ -60,7 +76,7 @@ export class LeavingAnswer {
     this.#isDelayed = true;
     const earlier = this.#calls.lastFailure;
     // The handler may still answer with the failure of a call for which the answer has waited.
-    const givesWay = (): boolean => !this.#isPassed && !this.hasRefused && this.#calls.lastFailure !== earlier;
+    const givesWay = (): boolean => !this.#isPassed && !this.#hasRefused && this.#calls.lastFailure !== earlier;
     const hasEnded = (): boolean => Reflect.get(Object.getPrototypeOf(reply) as object, "sent", reply) === true;
     Object.defineProperty(reply, "sent", { get: () => hasEnded() || (this.isSent && !givesWay()), configurable: true });
     return result;

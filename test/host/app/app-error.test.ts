@@ -204,3 +204,13 @@ it("an application that asks to hear when it is ready loads, and hears of it", a
   expect(await Promise.all(heard)).toEqual(["then", undefined]);
   await own.close();
 });
+
+it("an application with a wrong route schema does not load, also if it catches the failure of ready", async () => {
+  const register: App = async (app) => {
+    app.post("/", { schema: { body: { type: "int" } } }, () => "unchecked");
+    void app.ready().then(String, String);
+  };
+  const app = { name: "test", register, schema: [] };
+  const loading = AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  await expect(loading.then(() => "loaded")).rejects.toMatchObject({ code: "HS_APP_INVALID" });
+});

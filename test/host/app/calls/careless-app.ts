@@ -585,6 +585,16 @@ export default (async (app, { pool }) => {
       await refuse(request, reply);
       return await pool.write(request, add(`shipped ${name}`));
     });
+  const sessions = new WeakSet<FastifyRequest>();
+  const setsCookie = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
+    if (sessions.has(request)) void reply.header("set-cookie", "user=ann");
+    return payload;
+  };
+  app.post("/taken-name", { preSerialization: slowly, onSend: setsCookie }, async (request, reply) => {
+    await pool.write(request, bad).catch(() => void reply.code(409).send({}));
+    sessions.add(request);
+    return await reply.code(201).send({});
+  });
   const failsMail = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
     events.emit("mail");
     return await onSend(request, reply, await nextTurn(payload));

@@ -610,6 +610,11 @@ it("a task that onReady has begun ends no host", async () => {
   await until(() => missing().length > 0);
 });
 
+it("a refusal without `return` gets neither cookie nor status of the success after it", async () => {
+  const { status, headers } = await fetch(`${address}/taken-name`, { method: "POST" });
+  expect([status, headers.get("set-cookie")]).toEqual([409, null]);
+});
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/full-disk").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
