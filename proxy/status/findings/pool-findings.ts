@@ -144,7 +144,7 @@ export function unserved(
   const finding = bad(
     all ? "No host serves." : `${namesOf(waiting)} ${waiting.length === 1 ? "is" : "are"} not served.`,
     `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
-    ...(isVaultOld ? [pools.length === 1 ? NEWEST_VAULT : NEWEST_POOLS] : []),
+    ...(isVaultOld ? [NEWEST_POOLS] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
     ...hostsBack(hosts, around),
     ...waiting
@@ -164,12 +164,6 @@ const SAME_SECRET = step(
   "Check the secret and the clock of this machine.",
   "Hosts reject the messages of this proxy, so other proxies may be serving.",
   "hotspare secret show",
-);
-
-const NEWEST_VAULT = step(
-  "Put the newest vault back.",
-  "If it is lost, docs/troubleshooting.md says how to go on.",
-  "hotspare doctor",
 );
 
 const NEWEST_POOLS = step(

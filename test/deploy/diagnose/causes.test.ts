@@ -39,7 +39,7 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     "an old copy of the vault was put back",
     { hosts: hostsWith({ alarm: BEHIND, unfit: null }), status: statusWith("waiting") },
     /^the vault is older than the data of host-a, host-b: it lacks writes of main, notes$/,
-    /^stop all hosts, put the newest vault back, and start them/,
+    /^keep both vaults, stop all hosts, add what this vault lacks of pools\/main and pools\/notes from the newest one/,
   ],
   [
     "the vault is full",

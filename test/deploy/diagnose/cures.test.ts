@@ -30,6 +30,8 @@ const HOSTS = ["host-a", "host-b"];
 const JSON_TYPE = { "content-type": "application/json" };
 
 const PATIENTLY = { everyMs: 500 } as const;
+/** Like `cp -anT`. */
+const ONLY_NEW = { recursive: true, force: false, preserveTimestamps: true } as const;
 const authority = new Authority();
 let nodes: Nodes;
 let clocks: WallClocks | null = null;
@@ -361,10 +363,11 @@ describe("the doctor's first advice helps when", () => {
       return causes.length === 1 && causes[0]?.text.startsWith("the vault is older") === true;
     };
     await until(isAlone, PATIENTLY);
-    expect(causes[0]?.mend).toMatch(/^stop all hosts, put the newest vault back, and start them\./);
+    expect(causes[0]?.mend).toMatch(
+      /^keep both vaults, stop all hosts, add what this vault lacks of pools\/main from the newest one/,
+    );
     await stop();
-    rmSync(vault, { recursive: true });
-    renameSync(newest, vault);
+    cpSync(join(newest, "pools", "main"), join(vault, "pools", "main"), ONLY_NEW);
     start();
     await contentAt("host-a");
     expect((await fetch(`${nodes.url()}/spaces/d`)).status).toBe(200);
@@ -391,7 +394,10 @@ describe("the doctor's advice keeps the writes of two vaults", () => {
     };
     const main = (folder: string): string => join(folder, "pools", "main");
     await whileStopped(() => cpSync(main(vault), backup, { recursive: true }));
-    expect((await put("before", "{}")).ok).toBe(true);
+    const lsn = Number((await put("before", "{}")).headers.get("hotspare-lsn"));
+    expect(lsn).toBeGreaterThan(0);
+    // A standby without this write would serve the old copy.
+    for (const id of HOSTS) await until(async () => ((await nodes.report(id))?.lsn ?? 0) >= lsn);
     await whileStopped(() => {
       cpSync(vault, newest, { recursive: true });
       rmSync(main(vault), { recursive: true });
@@ -400,14 +406,11 @@ describe("the doctor's advice keeps the writes of two vaults", () => {
     expect((await put("since", "{}")).ok).toBe(true);
 
     const cure =
-      "run hotspare checkpoint --pool other, stop all hosts, move pools/main out of it, copy pools/main from the newest vault with cp -a, and start the hosts";
+      "run hotspare checkpoint --pool other, stop all hosts, add what this vault lacks of pools/main and pools/other/files from the newest one with cp -anT, and start the hosts";
     await until(async () => (await errorsAt("host-a")).some(({ mend }) => mend.includes(cure)), PATIENTLY);
     const words = ["checkpoint", "--pool", "other", "--config", nodes.configOf("host-a")];
     expect(await hotspare(words, { clock: systemClock, env: process.env })).toMatchObject({ code: 0 });
-    await whileStopped(() => {
-      renameSync(main(vault), backup);
-      cpSync(main(newest), main(vault), { recursive: true });
-    });
+    await whileStopped(() => cpSync(main(newest), main(vault), ONLY_NEW));
     await contentAt("host-a");
     for (const name of ["before", "since"]) expect((await fetch(`${nodes.url()}/spaces/${name}`)).status).toBe(200);
   });

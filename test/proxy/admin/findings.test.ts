@@ -212,7 +212,7 @@ describe("the status page begins with", () => {
     expect(others).toEqual([]);
     expect(finding?.detail).toContain("lacks acknowledged writes");
     expect(finding?.detail).not.toContain("is lost");
-    expect(finding?.steps[0]?.order).toBe("Put the newest vault back.");
+    expect(finding?.steps[0]?.order).toBe("Ask the doctor what to put back.");
   });
 
   test("the data that a rename left in the vault, although everything is served", () => {

@@ -92,23 +92,23 @@ function behindAlike(
   // Since then other hosts may have acknowledged writes that the newer vault lacks.
   const mend =
     whole !== null
-      ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again`
+      ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again. Stored files are only in the newest vault: add any ${pools.map(filesOf).join(" and ")} from there with cp -anT`
       : isServed
         ? `keep the data folder of ${hosts}: it may have the only copy of these writes; see ${guide}`
-        : `${putBack(pools, facts)}. If it is lost, keep all data folders, and see ${guide}`;
+        : `${putBack(pools, facts)}. If that one is lost, keep all data folders, and see ${guide}`;
   return [passingError("vault", text, mend, { states: pools.map(trouble.behind) })];
 }
 
-/** Other pools may have written to the older vault since, so that neither vault has everything. */
+/** Any pool may have written to the older vault before it stopped. Then neither vault has everything, so the cure only adds. */
 function putBack(behindPools: readonly string[], { status }: DoctorFacts): string {
-  const others = status.pools.filter(({ id }) => !behindPools.includes(id));
-  if (others.length === 0) return "stop all hosts, put the newest vault back, and start them";
-  const checkpoints = others
-    .filter(({ state }) => state === "serving")
-    .map(({ id }) => `run hotspare checkpoint --pool ${id}, `);
-  const folders = behindPools.map((id) => `pools/${id}`).join(" and ");
-  return `keep this vault: other pools may have written to it since. Instead ${checkpoints.join("")}stop all hosts, move ${folders} out of it, copy ${folders} from the newest vault with cp -a, and start the hosts`;
+  const served = status.pools.filter(({ state }) => state === "serving").map(({ id }) => id);
+  const checkpoints = served.map((id) => `run hotspare checkpoint --pool ${id}, `).join("");
+  const folders = [...behindPools.map((id) => `pools/${id}`), ...served.map(filesOf)].join(" and ");
+  return `keep both vaults, ${checkpoints}stop all hosts, add what this vault lacks of ${folders} from the newest one with cp -anT, and start the hosts`;
 }
+
+/** A checkpoint has no stored files. */
+const filesOf = (pool: string): string => `pools/${pool}/files`;
 
 /** Returns findings for a pool that operators exported or that one host serves alone; `null`: neither. */
 function wanted(pool: PoolConfig, facts: DoctorFacts): readonly FindingLine[] | null {

@@ -143,7 +143,7 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
     return lasting(`give all folders of ${directory} to the user of the hosts, and run the doctor as that user`);
   if (needed)
     return lasting(
-      `${isBucket(directory) ? BUCKET_CURE : `mount the share at ${directory}`}; do not run hotspare init to avoid this error${isBucket(directory) ? "" : MADE_BELOW}`,
+      `${isBucket(directory) ? BUCKET_CURE : `mount the share at ${directory}, or at the folder above it where it was before`}; do not run hotspare init to avoid this error${isBucket(directory) ? "" : MADE_BELOW}`,
     );
   return warning(SUBJECT, `not checked from here: ${reason}`, "also run hotspare doctor on the machine of a host");
 }
