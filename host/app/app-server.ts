@@ -48,7 +48,7 @@ import { guardSocketListeners } from "./calls/socket-listeners.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
-import { hasRunOnce, misplacedRule, runsOnce } from "./route-rules.ts";
+import { hasRunOnce, misplacedRule, runsOnce, WARM_UP } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
 import { warnOfListening } from "./calls/warn-of-listening.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
@@ -221,6 +221,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
       scope.watch(isOfUser);
       pool.enter(request, scope);
+      if (isOfUser && request.url.startsWith(WARM_UP)) return sendNotFound(request, reply);
       const begin = (): void => {
         const late = staleHostError(request, access);
         if (late) scope.fail(late);

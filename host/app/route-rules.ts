@@ -33,3 +33,6 @@ export function misplacedRule(route: RouteOptions): string | null {
     ? `${String(method)} ${url} may run twice. Write { config: { hotspare: { once: true } } }`
     : null;
 }
+
+/** Begins the path of the requests that a host sends to itself at its start. No handler of an application gets them. */
+export const WARM_UP = "/.warm-up/";

@@ -17,6 +17,7 @@ import type { Operation, RecordHeader } from "../../shared/formats/journal/recor
 import type { Log } from "../../shared/log.ts";
 import type { Sockets } from "../../shared/net/sockets.ts";
 import { epoch, lsn, slot } from "../../shared/position.ts";
+import { WARM_UP } from "../app/route-rules.ts";
 import { headerAfter } from "../core/replica/primary.ts";
 import { openStore } from "../store/sqlite-store.ts";
 import type { Store } from "../store/store.ts";
@@ -134,7 +135,7 @@ async function warmListener({ host, port }: Address, sockets: Sockets): Promise<
   try {
     for (let round = 0; round < ROUNDS; round += 1) {
       await new Promise<void>((resolve, reject) => {
-        get({ host, port, path: `/.warm-up/${round}`, agent }, (answer) => answer.resume().on("end", resolve)).on(
+        get({ host, port, path: `${WARM_UP}${round}`, agent }, (answer) => answer.resume().on("end", resolve)).on(
           "error",
           reject,
         );

@@ -214,3 +214,11 @@ it("an application with a wrong route schema does not load, also if it catches t
   const loading = AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
   await expect(loading.then(() => "loaded")).rejects.toMatchObject({ code: "HS_APP_INVALID" });
 });
+
+it("the requests of a host's warm-up reach no wildcard route", async () => {
+  const register: App = async (app) => void app.get("/*", () => "page");
+  const app = { name: "test", register, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  expect((await own.fastify.inject("/.warm-up/0")).statusCode).toBe(404);
+  await own.close();
+});
