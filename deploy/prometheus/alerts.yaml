@@ -23,6 +23,19 @@ groups:
         annotations:
           summary: "The primary of pool {{ $labels.pool }} refuses writes"
           runbook: docs/monitoring.md#writes-refused
+      - alert: HotspareFilesLost
+        expr: max by (cluster, pool) (hotspare_files_lost) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "The vault has lost files of pool {{ $labels.pool }}"
+          runbook: docs/monitoring.md#files-lost
+      - alert: HotspareHostDiskLow
+        expr: max by (cluster, instance) (hotspare_disk_low) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "A disk of host {{ $labels.instance }} is nearly full"
+          runbook: docs/monitoring.md#host-disk-low
       - alert: HotspareProgramFails
         expr: max by (cluster, pool) (hotspare_proxy_pool_failing) == 1
         for: 1m

@@ -36,6 +36,12 @@ const POOL_GAUGES: readonly (readonly [string, string, (pool: PoolReport) => num
     ({ writesRefused }) => Number(writesRefused !== undefined),
   ],
   [
+    "hotspare_files_lost",
+    "Contents of files that this primary knows to be missing or damaged in the vault",
+    ({ lostFiles }) => lostFiles?.count ?? 0,
+  ],
+  ["hotspare_disk_low", "1 while a disk of this host is nearly full", ({ shortage }) => Number(shortage !== undefined)],
+  [
     "hotspare_stranded_hosts",
     "Hosts that cannot apply a record of this primary and wait for a checkpoint",
     ({ stranded = [] }) => stranded.length,

@@ -185,5 +185,6 @@ function summary({ pool, role, serving, fence, slot, lsn, lagMs, unfit, alarm, t
     ...(thread.schemaProblem !== undefined && { schemaProblem: thread.schemaProblem }),
     ...(thread.shortage !== undefined && { shortage: thread.shortage }),
     ...(thread.otherHistory !== undefined && { otherHistory: thread.otherHistory }),
+    ...(thread.lostFiles !== undefined && { lostFiles: thread.lostFiles }),
   };
 }

@@ -23,7 +23,7 @@ import type { Answer, Request } from "../../shared/wire/messages.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { JobReport } from "../../shared/wire/job-report.ts";
 import type { LargeCommit } from "../../shared/wire/large-commit.ts";
-import type { Stranded } from "../../shared/wire/stranded.ts";
+import type { LostFiles, Stranded } from "../../shared/wire/stranded.ts";
 import { Committer } from "../commit/committer.ts";
 import type { SettledListener } from "../commit/execute-group.ts";
 import { NO_PRIMARY_TASK, type PrimaryTask } from "./primary-task.ts";
@@ -362,9 +362,10 @@ export class Replica implements PoolAccess {
     return { ...report, unfit: STOPS, serving: report.serving && !this.#isStopped };
   }
 
-  #servingReport(): Pick<PoolReport, "stranded" | "jobs" | "writesRefused" | "largeCommits" | "clockStepMs"> {
-    const { refusal } = this;
+  #servingReport(): Partial<PoolReport> {
+    const [{ refusal }, lostFiles] = [this, this.lostFiles()];
     return {
+      ...(lostFiles !== null && { lostFiles }),
       ...(refusal !== null && { writesRefused: refusalText(refusal) }),
       ...(this.#stranded.length > 0 && { stranded: [...this.#stranded] }),
       ...this.#clockStep?.(),
@@ -424,6 +425,7 @@ export class Replica implements PoolAccess {
 
   /** Why the application fails its clients, for the report; `null`: it does not. */
   appProblem: () => string | null = () => null;
+  lostFiles: () => LostFiles | null = () => null;
 
   attachPrimaryTask(primaryTask: PrimaryTask): void {
     this.#primaryTask = primaryTask;

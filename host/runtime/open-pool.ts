@@ -125,6 +125,7 @@ export class OpenedPool {
     this.#relayed = new AppPool(replica, log.child({ pool: config.id }), null);
     this.#relayed.open();
     replica.appProblem = () => server.failedWrites.problem;
+    replica.lostFiles = () => components.files?.watch.lost ?? null;
     const task = runner ?? workers;
     if (task !== null) replica.attachPrimaryTask(task);
     const { callHook: call } = dependencies.platform;

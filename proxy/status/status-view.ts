@@ -194,6 +194,7 @@ export const ProbeBody = Type.Object({
       schemaProblem: ofPool.schemaProblem,
       shortage: ofPool.shortage,
       otherHistory: ofPool.otherHistory,
+      lostFiles: ofPool.lostFiles,
       unfit: Type.Optional(unfit),
       epoch: Type.Number(),
       /** For the pool's own thread; absent or `null`: the pool runs on the main thread. */

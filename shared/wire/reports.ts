@@ -20,7 +20,7 @@ import {
   VersionRange,
 } from "./message-fields.ts";
 import { ProgramReport } from "./program-report.ts";
-import { Stranded } from "./stranded.ts";
+import { LostFiles, Stranded } from "./stranded.ts";
 import { Work } from "./work.ts";
 
 export const FenceMessage = Type.Object({
@@ -77,6 +77,8 @@ export const PoolReport = Type.Object({
   shortage: Type.Optional(Text),
   /** The folder of an earlier copy with records that the vault does not have. Absent: there is none, or an older host. */
   otherHistory: Type.Optional(Text),
+  /** From a primary. Absent: it knows of none, or an older host. */
+  lostFiles: Type.Optional(LostFiles),
   /** Why this primary refuses every write, with an error code; absent: it does not, or an older host does not say. */
   writesRefused: Type.Optional(Text),
   /** From a primary whose clock was set since it began to serve: so much later is it now than the dates of its commits. */

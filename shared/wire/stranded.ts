@@ -1,7 +1,7 @@
 /** The primary's report on a host that cannot apply one of its records, while no checkpoint covers that record yet. */
 import { Type, type Static } from "typebox";
 import { jobProblems, type JobReport } from "./job-report.ts";
-import { Count, Id } from "./message-fields.ts";
+import { Count, Id, Text } from "./message-fields.ts";
 import { failureText, type ProgramReport } from "./program-report.ts";
 import { workText, type Work } from "./work.ts";
 
@@ -18,6 +18,14 @@ export function stuckAtOf({ alarm }: Pick<Alarmed, "alarm">): number | null {
   return at === undefined ? null : Number(at);
 }
 
+/** Contents of files that the vault lacks or has changed: at least so many, and the name of one. */
+export const LostFiles = Type.Object({ count: Count, first: Text });
+export type LostFiles = Static<typeof LostFiles>;
+export const LOST_FILES = "stored files are missing or damaged in the vault";
+
+/** Whether an alarm says that the vault is older than the data of its host. */
+export const isBehind = (alarm: string | null): boolean => /^(?:[^:]+: )?HS_VAULT_BEHIND/.test(alarm ?? "");
+
 interface Alarmed {
   readonly pool: string;
   readonly serving?: boolean | undefined;
@@ -28,6 +36,7 @@ interface Alarmed {
   readonly program?: ProgramReport | undefined;
   readonly shortage?: string | undefined;
   readonly otherHistory?: string | undefined;
+  readonly lostFiles?: LostFiles | undefined;
   readonly work?: Work | undefined;
   readonly untried?: string | undefined;
   readonly jobs?: JobReport | undefined;
@@ -45,6 +54,9 @@ function failureOf(pool: string, program: ProgramReport | undefined): readonly s
   return text === null ? [] : [`${pool}: ${text}. ${COMES_LAST}`];
 }
 
+const lostFilesOf = (pool: string, lost: LostFiles | undefined): readonly string[] =>
+  lost === undefined ? [] : [`${pool}: ${LOST_FILES}: ${lost.count} or more, such as ${lost.first}`];
+
 /** Returns all problems that a host reports for its pools, and what delays it. */
 export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
   pools.flatMap(
@@ -61,6 +73,7 @@ export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
       program,
       shortage,
       otherHistory,
+      lostFiles,
     }) => [
       ...(work === undefined || work.forMs < NOTED_MS ? [] : [`${pool}: it ${workText(work)}`]),
       ...(untried === undefined ? [] : [`${pool}: ${untried}`]),
@@ -69,6 +82,7 @@ export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
       // The alarm of a full disk says more.
       ...(shortage === undefined || alarm !== null ? [] : [`${pool}: ${shortage}. ${COMES_LAST}`]),
       ...(otherHistory === undefined ? [] : [`${pool}: ${OTHER_HISTORY} ${otherHistory}`]),
+      ...lostFilesOf(pool, lostFiles),
       ...stranded.map((one) => `${pool}: ${strandedText(one)}`),
       ...(workerProblem === undefined ? failureOf(pool, program) : [`${pool}: ${workerProblem}`]),
       // That of a primary is a remark on its pool.

@@ -18,6 +18,7 @@ import type { RecordLookup } from "../../../host/core/replica/publish-record.ts"
 import { JournalReader } from "../../../host/vault/journal-reader.ts";
 import { ChainAudit, type ChainReport } from "./chain-audit.ts";
 import { listContents, readContent } from "../../../host/app/files/file-contents.ts";
+import { fileTables } from "../../../host/app/files/file-tables.ts";
 import { damagedReceipts, listReceipts, type DamagedReceipt } from "./list-receipts.ts";
 import { listPoolFiles } from "./pool-files.ts";
 
@@ -25,6 +26,8 @@ export interface VerifyOptions {
   readonly vault: Vault;
   readonly pool: PoolId;
   readonly progress?: (what: string, done: number, total: number) => void;
+  /** Finds contents of files that the state uses and the vault lacks. Default: nobody looks for them. */
+  readonly findMissing?: () => Promise<readonly HotspareError[]>;
   /** Stops between two reads. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -54,11 +57,16 @@ export async function verifyPool(options: VerifyOptions): Promise<PoolVerificati
     pool,
     intact.map(({ head }) => head),
   );
-  await readRecords(options, slots, (at, found) => audit.add(at, found));
+  let hasFiles = intact.some(({ manifest }) => manifest.schema.includes(fileTables.id));
+  await readRecords(options, slots, (at, found) => {
+    audit.add(at, found);
+    hasFiles ||= schemaOf(found).includes(fileTables.id);
+  });
   const chain = audit.finish();
   const checkpoints = intact.map(({ head, manifest }) => ({ slot: head.slot, bytes: manifest.fileBytes }));
   const receipts = await listReceipts(vault, pool);
   const { damaged, ...contents } = await verifyContents(options);
+  const missing = hasFiles && chain.problems.length === 0 ? await options.findMissing?.() : [];
   return {
     pool,
     checkpoints,
@@ -66,9 +74,12 @@ export async function verifyPool(options: VerifyOptions): Promise<PoolVerificati
     contents,
     receipts: receipts.length,
     damagedReceipts: await damagedReceipts(vault, pool, receipts),
-    problems: [...chain.problems, ...problems, ...damaged],
+    problems: [...chain.problems, ...problems, ...damaged, ...(missing ?? [])],
   };
 }
+
+const schemaOf = (found: RecordLookup): readonly string[] =>
+  found.type === "record" && found.sealed.record.kind === "fence" ? found.sealed.record.fence.schema : [];
 
 interface Intact {
   readonly head: Head;

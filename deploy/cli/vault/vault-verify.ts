@@ -12,6 +12,9 @@ import {
 import { listLines } from "../../../host/backup/backup-line.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
+import { reasonOf } from "../../../shared/errors.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import { missingContents } from "../vault-reader/missing-contents.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { backupPlaceOf, configIfNeeded, keyOption, withBackup } from "../vault-reader/open-backup.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
@@ -24,6 +27,8 @@ interface VerifyOptions extends CommandOptions, PoolOption, VaultChoice {
   readonly from?: string;
   readonly key?: string;
 }
+
+type Verify = (vault: Vault, pool: PoolId) => Promise<PoolVerification>;
 
 /** Largest number of problems to print. */
 const MAX_PROBLEMS = 20;
@@ -46,10 +51,20 @@ async function run(options: VerifyOptions, context: CommandContext): Promise<voi
   const config = configIfNeeded(options, context);
   const spinner = new Spinner(context, "reading the vault");
   const progress = (...step: readonly [string, number, number]): void => spinner.progress(...step);
+  const verify: Verify = (vault, pool) => {
+    const findMissing = (): ReturnType<typeof missingContents> =>
+      missingContents({ vault, pool, progress, clock: context.clock }).catch((error: unknown) => {
+        // The vault may be intact, and scripts rely on the exit code for that.
+        context.warn(
+          `pool ${pool} was not checked for missing files, which needs room for its state in TMPDIR: ${reasonOf(error)}`,
+        );
+        return [];
+      });
+    return verifyPool({ vault, pool, progress, findMissing });
+  };
   const verifyAll = async ({ vault }: OpenVault): Promise<PoolVerification[]> => {
     const verified: PoolVerification[] = [];
-    for (const pool of await choosePools(vault, config, options.pool))
-      verified.push(await verifyPool({ vault, pool, progress }));
+    for (const pool of await choosePools(vault, config, options.pool)) verified.push(await verify(vault, pool));
     return verified;
   };
   const { from } = options;
@@ -57,7 +72,7 @@ async function run(options: VerifyOptions, context: CommandContext): Promise<voi
     from === undefined && config !== null
       ? withVault(config, { ...options, clock: context.clock }, verifyAll)
       : withBackup(backupPlaceOf(config, from ?? "", options.key), context, (backup) =>
-          verifyLines(backup, options.pool, progress),
+          verifyLines(backup, options.pool, verify),
         );
   const pools = await verifying.finally(() => spinner.end());
   context.print(options.json ? JSON.stringify({ pools: pools.map(jsonOf) }) : pools.map(textOf).join("\n"));
@@ -66,15 +81,11 @@ async function run(options: VerifyOptions, context: CommandContext): Promise<voi
 }
 
 /** Verifies every line of each pool: an older one may have what the newest lacks. */
-async function verifyLines(
-  backup: Vault,
-  wanted: string | undefined,
-  progress: (what: string, done: number, total: number) => void,
-): Promise<PoolVerification[]> {
+async function verifyLines(backup: Vault, wanted: string | undefined, verify: Verify): Promise<PoolVerification[]> {
   const verified: PoolVerification[] = [];
   for (const pool of await listPools(backup))
     for (const id of wanted === undefined || wanted === pool ? await listLines(backup, pool) : [])
-      verified.push(await verifyPool({ vault: await LineVault.open(backup, id), pool, progress }));
+      verified.push(await verify(await LineVault.open(backup, id), pool));
   return verified;
 }
 

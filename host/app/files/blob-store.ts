@@ -17,6 +17,8 @@ import {
 import type { Content, Vault } from "../../../shared/vault/vault.ts";
 import { publishFile } from "../../vault/publish-file.ts";
 import type { ByteRange } from "../files.ts";
+import { findMissingObjects, type MissingSearch } from "./missing-objects.ts";
+import type { SizedObject } from "./content-table.ts";
 
 export interface BlobStoreOptions {
   readonly pool: PoolId;
@@ -27,11 +29,6 @@ export interface BlobStoreOptions {
   readonly clock: Clock;
   /** Called when a folder could not be synced: this process must not rely on it any more. */
   readonly onSyncFailure: (error: HotspareError) => void;
-}
-
-/** An object with its size from the state. */
-export interface SizedObject extends ContentObject {
-  readonly bytes: number;
 }
 
 /**
@@ -103,6 +100,10 @@ export class BlobStore {
   async list(folder: VaultFolder): Promise<readonly ContentObject[]> {
     const names = await this.#options.vault().list(folder);
     return names.map(parseContentName).filter((object) => object !== null);
+  }
+
+  findMissing(read: MissingSearch["read"], signal: AbortSignal): ReturnType<typeof findMissingObjects> {
+    return findMissingObjects({ ...this.#options, read, signal });
   }
 
   /** Reads an object one chunk ahead, and returns the last requested bytes only after comparing all of it. */

@@ -6,8 +6,12 @@ import { assert, HotspareError } from "../../../shared/errors.ts";
 import type { Sha256 } from "../../../shared/ids.ts";
 import { epoch, type Epoch } from "../../../shared/position.ts";
 import type { ContentObject } from "../../../shared/vault/layout.ts";
-import type { SizedObject } from "./blob-store.ts";
 import type { Db, Row } from "../../store/sqlite/db.ts";
+
+/** An object with its size from the state. */
+export interface SizedObject extends ContentObject {
+  readonly bytes: number;
+}
 
 /** Up to 8 MiB that are durable in the vault. */
 export interface StoredPart {
@@ -156,6 +160,31 @@ export const hasUnreferenced = (db: Db, beforeMs: number): boolean =>
 export function hasObject(db: Db, { sha256, epoch: of, number }: ContentObject): boolean {
   const object = findContent(db, sha256)?.object;
   return object?.epoch === of && object.number === number;
+}
+
+/** Returns whether the state names exactly this object, and something refers to it. */
+export const isUsed = (db: Db, object: ContentObject): boolean =>
+  hasObject(db, object) && findContent(db, object.sha256)?.unreferencedSinceMs === null;
+
+/** Returns at most `limit` objects with references, in the order of their SHA-256. */
+export function listUsedObjects(db: Db, after: string, limit: number): readonly SizedObject[] {
+  return db
+    .prepare(
+      `select sha256, bytes, epoch, number from file_contents
+       where sha256 > unhex(?) and uses > 0 and epoch is not null order by sha256 limit ?`,
+    )
+    .all(after, limit)
+    .flatMap((row) => objectOf(hex(row["sha256"]), row) ?? []);
+}
+
+/** Returns the path of an entry with this content or part; `null`: there is none. It reads all entries. */
+export function entryUsing(db: Db, sha256: Sha256): string | null {
+  const row = db
+    .prepare(
+      "select path from file_entries where sha256 = ? or sha256 in (select whole from file_parts where part = ?)",
+    )
+    .get(blob(sha256), blob(sha256));
+  return row === undefined ? null : String(row["path"]);
 }
 
 /** Replaces a damaged object for all its users with newly sent bytes. */

@@ -7,14 +7,21 @@
  *   does.
  */
 import { createHash } from "node:crypto";
-import { HotspareError } from "../../../shared/errors.ts";
+import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { parseSha256, type Sha256 } from "../../../shared/ids.ts";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Log } from "../../../shared/log.ts";
 import type { Random } from "../../../shared/random.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 import type { Commit } from "../../store/store.ts";
-import { findContent, listParts, addReferenceToKnown, addReference, type StoredPart } from "./content-table.ts";
+import {
+  findContent,
+  listParts,
+  addReferenceToKnown,
+  addReference,
+  type StoredPart,
+  type SizedObject,
+} from "./content-table.ts";
 import {
   checkPlace,
   clearEntries,
@@ -25,7 +32,8 @@ import {
   type EntryPage,
 } from "./entry-table.ts";
 import { FileCleaner } from "./file-cleaner.ts";
-import type { BlobStore, SizedObject } from "./blob-store.ts";
+import { FileWatch } from "./file-watch.ts";
+import type { BlobStore } from "./blob-store.ts";
 import {
   MAX_FILE_BYTES,
   type ByteRange,
@@ -59,6 +67,7 @@ const PARTS_AT_ONCE = 64;
 
 export class PoolFiles implements Files {
   readonly uploads: PoolUploads;
+  readonly watch: FileWatch;
   readonly #options: PoolFilesOptions;
   readonly #unreferenced = new UnreferencedContents();
   readonly #parts: PartStore;
@@ -73,12 +82,14 @@ export class PoolFiles implements Files {
       unreferenced: this.#unreferenced,
       openSpool: () => this.#openSpool(),
     });
+    this.watch = new FileWatch(options);
     this.#cleaner = new FileCleaner({ ...options, unreferenced: this.#unreferenced });
   }
 
-  /** Stops the cleaner. Idempotent. */
+  /** Stops the cleaner and the watch. Idempotent. */
   stop(): void {
     this.#cleaner.stop();
+    this.watch.stop();
   }
 
   async store(source: AsyncIterable<Uint8Array>, options: StoreOptions = {}): Promise<StoredContent> {
@@ -152,8 +163,17 @@ export class PoolFiles implements Files {
       for (const [index, part] of parts.entries()) {
         const at = (position + index) * PART_BYTES;
         if (at >= end) return;
-        yield* this.#options.vault.read(part, { start: Math.max(0, range.start - at), end: end - at });
+        yield* this.#readPart(part, { start: Math.max(0, range.start - at), end: end - at });
       }
+    }
+  }
+
+  async *#readPart(part: SizedObject, range: ByteRange): AsyncGenerator<Buffer, void, void> {
+    try {
+      yield* this.#options.vault.read(part, range);
+    } catch (error) {
+      if (isHotspareError(error) && error.code === "HS_FILE_DAMAGED") this.watch.suspect(part);
+      throw error;
     }
   }
 

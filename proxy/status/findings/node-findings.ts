@@ -1,7 +1,7 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
-import { OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
-import { namesOf, step, warn, type Finding, type Step } from "./finding.ts";
+import { LOST_FILES, OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
+import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
@@ -24,7 +24,12 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
           {
             id: node.id,
             detail: wrong.join("; "),
-            lines: [...nodeLines(node), ...roomLines(node.id, own), ...historyLines(node.id, own)],
+            lines: [
+              ...nodeLines(node),
+              ...roomLines(node.id, own),
+              ...historyLines(node.id, own),
+              ...lostFileLines(own),
+            ],
           },
         ];
   });
@@ -36,6 +41,7 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
       const wait = step("Wait.", "This ends by itself.", "hotspare status --watch");
       return { ...warn(`${namesOf(nodes)} ${nodes.length === 1 ? "is" : "are"} still at work.`, detail, wait), lines };
     }
+    if (detail.includes(LOST_FILES)) return { ...bad("The vault has lost stored files.", detail, look), lines };
     const room = nodes.flatMap(({ id }) => makeRoom(id, [detail]));
     const headline =
       room.length > 0
@@ -89,6 +95,14 @@ const HISTORY_CURE =
 const historyLines = (id: string, alarms: readonly string[]): readonly FindingLine[] =>
   alarms.flatMap((alarm) =>
     alarm.includes(OTHER_HISTORY) ? [warning("pools", `${id}, pool ${alarm}`, HISTORY_CURE)] : [],
+  );
+
+const LOST_FILES_CURE =
+  "hotspare vault verify names them. Copy them from another copy of the vault, or store the same files again, or delete them; see docs/errors.md, HS_FILE_DAMAGED";
+
+const lostFileLines = (alarms: readonly string[]): readonly FindingLine[] =>
+  alarms.flatMap((alarm) =>
+    alarm.includes(LOST_FILES) ? [lastingError("pools", `pool ${alarm}`, LOST_FILES_CURE)] : [],
   );
 
 const UNTRIED_CURE =

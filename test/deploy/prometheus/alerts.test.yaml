@@ -653,6 +653,25 @@ tests:
         }
     alert_rule_test:
       - { eval_time: 15m, alertname: HotspareFlapping, exp_alerts: [] }
+  - name: the vault loses files, and the disk of a host fills up
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_files_lost{instance="a", cluster="shop", pool="main"}', values: "0 0 3 3" }
+      - { series: 'hotspare_disk_low{instance="a", cluster="shop", pool="main"}', values: "0 0 1 1" }
+    alert_rule_test:
+      - { eval_time: 1m, alertname: HotspareFilesLost, exp_alerts: [] }
+      - { eval_time: 2m, alertname: HotspareHostDiskLow, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: HotspareFilesLost
+        exp_alerts:
+          - exp_labels: { cluster: "shop", pool: "main", severity: "critical" }
+            exp_annotations:
+              { summary: "The vault has lost files of pool main", runbook: "docs/monitoring.md#files-lost" }
+      - eval_time: 3m
+        alertname: HotspareHostDiskLow
+        exp_alerts:
+          - exp_labels: { cluster: "shop", instance: "a", severity: "warning" }
+            exp_annotations: { summary: "A disk of host a is nearly full", runbook: "docs/monitoring.md#host-disk-low" }
   - name: a primary refuses writes
     interval: 1m
     input_series:

@@ -106,6 +106,44 @@ describe("a damaged content of a file", () => {
   });
 });
 
+describe("the primary reports a lost content", () => {
+  const lose = async (): Promise<string> => {
+    const name = contentName(POOL, (await pool.objects())[0]!);
+    await pool.vault.remove(name);
+    await pool.pass(GRACE_MS);
+    return name;
+  };
+
+  test.for([
+    ["stores it again", () => pool.store("b", text("precious"))],
+    ["deletes its file", () => pool.remove("a")],
+  ] as const)("before anybody reads it, until a client %s", async ([, repair]) => {
+    await pool.store("a", text("precious"));
+    await pool.pass(GRACE_MS);
+    expect(pool.files.watch.lost).toBeNull();
+    const first = await lose();
+    expect(pool.files.watch.lost).toEqual({ count: 1, first });
+    await repair();
+    await pool.pass(GRACE_MS / 2);
+    expect(pool.files.watch.lost).toBeNull();
+  });
+
+  test("among more than one page of them", async () => {
+    await Promise.all(Array.from({ length: 520 }, (_, index) => pool.store(`${index}`, text(`${index}`))));
+    for (const object of await pool.objects()) await pool.vault.remove(contentName(POOL, object));
+    await pool.pass(GRACE_MS);
+    expect(pool.files.watch.lost?.count).toBe(520);
+  });
+
+  test("not after a single bad read", async () => {
+    await pool.store("a", text("precious"));
+    pool.vault.once("get", { type: "flipped bit", bit: 3 });
+    await expect(pool.bytesOf("a")).rejects.toMatchObject({ code: "HS_FILE_DAMAGED" });
+    await pool.pass(GRACE_MS);
+    expect(pool.files.watch.lost).toBeNull();
+  });
+});
+
 describe("the file entries of a pool", () => {
   test("change together with the rest of a write, or not at all", async () => {
     const content = await pool.files.store(streamOf(text("x")));

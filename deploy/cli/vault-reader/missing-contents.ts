@@ -1,0 +1,49 @@
+/** Finds contents of files that the newest state of a pool uses and the vault lacks. Only the state knows them, so it is restored. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { entryUsing } from "../../../host/app/files/content-table.ts";
+import { fileTables } from "../../../host/app/files/file-tables.ts";
+import { findMissingObjects } from "../../../host/app/files/missing-objects.ts";
+import { followHistory, type FollowOptions } from "../../../host/backup/follow-history.ts";
+import { openStore } from "../../../host/store/sqlite-store.ts";
+import type { Store } from "../../../host/store/store.ts";
+import { HotspareError } from "../../../shared/errors.ts";
+import { contentName } from "../../../shared/vault/layout.ts";
+
+type Source = Omit<FollowOptions, "folder" | "goal">;
+
+/** Number of contents whose file is named. Each takes a pass over all entries. */
+const NAMED = 100;
+
+/** @throws errors of the vault, and of the disk for temporary files */
+export async function missingContents(source: Source): Promise<readonly HotspareError[]> {
+  const first = await search(source);
+  if (first.size === 0) return [];
+  // A primary may have removed a content after the restore. A later state does not use that one.
+  return [...(await search(source))].flatMap(([name, error]) => (first.has(name) ? [error] : []));
+}
+
+async function search(source: Source): Promise<ReadonlyMap<string, HotspareError>> {
+  const folder = mkdtempSync(join(tmpdir(), "hotspare-verify-"));
+  try {
+    const { file } = await followHistory({ ...source, folder, goal: null });
+    const store = openStore({ file, pool: source.pool });
+    return await missingIn(store, source).finally(() => store.close());
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function missingIn(store: Store, { vault, pool }: Source): Promise<ReadonlyMap<string, HotspareError>> {
+  if (!store.schema.includes(fileTables.id)) return new Map();
+  const { missing } = await findMissingObjects({ pool, vault: () => vault, read: (run) => store.read(run) });
+  return new Map(
+    missing.map((object, index) => {
+      const name = contentName(pool, object);
+      const file = index < NAMED ? store.read((db) => entryUsing(db, object.sha256)) : null;
+      const reason = `it is missing${file === null ? "" : `, and belongs to the file ${JSON.stringify(file)}`}`;
+      return [name, new HotspareError("HS_FILE_DAMAGED", { name, reason })];
+    }),
+  );
+}
