@@ -45,24 +45,51 @@ export function noteError(request: FastifyRequest, error: unknown): void {
   unjudged.set(request, error);
 }
 
-/** Call it for each answer. Logs an error for which the application's own handler answers with 5xx. */
+/** Call it for each answer. Logs an error for which the application's own handler answers with 5xx, or which is surely a bug. */
 export function logHandledError(request: FastifyRequest, { statusCode }: FastifyReply): void {
-  if (statusCode < 500) return;
   const error = unjudged.get(request);
-  if (unjudged.delete(request)) logIfMistake(error, request, statusCode);
+  if ((statusCode >= 500 || isBug(error)) && unjudged.delete(request)) logIfMistake(error, request, 500);
+}
+
+/** The result code of SQLite for a wrong statement. A broken constraint has another one, and may be the client's fault. */
+const SQLITE_ERROR = 1;
+
+function isBug(error: unknown): boolean {
+  if (isHotspareError(error)) return MISTAKES.has(error.code);
+  if (!(error instanceof Error) || statusOf(error) !== null) return false;
+  return (
+    error instanceof TypeError ||
+    error instanceof ReferenceError ||
+    ("errcode" in error && error.errcode === SQLITE_ERROR)
+  );
+}
+
+const refusals = new WeakSet<HotspareError>();
+
+/** Call it on a primary. Proxies repeat a request that ends with the refusal of a standby, until they report that there is no primary. */
+export function logKeptRefusal(request: FastifyRequest, error: unknown): void {
+  if (!isHotspareError(error) || error.code !== "HS_NOT_PRIMARY") return;
+  if (!refusals.has(error)) return void refusals.add(error);
+  const text =
+    'the application has kept a call that failed while this host was a standby. Fill caches in pool.on("primary", …)';
+  logFailure(request, new Error(text), error);
 }
 
 /**
  * Logs a 5xx of a handler that has not thrown. 503 is a refusal on purpose.
  * @param caught the last failure of the pool in this request, which need not be the cause
  */
-export function logOwnStatus(request: FastifyRequest, reply: FastifyReply, caught: unknown): void {
-  const { statusCode } = reply;
+export function logOwnStatus(request: FastifyRequest, reply: FastifyReply, payload: unknown, caught: unknown): void {
+  const statusCode = isWebResponse(payload) ? payload.status : reply.statusCode;
   if (statusCode < 500 || statusCode === 503 || problems.has(reply)) return;
   const earlier = caught === undefined ? "" : `. Earlier it caught this, which may be unrelated: ${reasonOf(caught)}`;
   const error = withLongStacks(() => new Error(`the handler answered with status ${statusCode}${earlier}`));
   logFailure(request, error, error);
 }
+
+/** The first use of the global class would load all of `fetch`. */
+const isWebResponse = (payload: unknown): payload is Response =>
+  Object.prototype.toString.call(payload) === "[object Response]";
 
 /** Answers of the host itself. */
 const problems = new WeakSet<FastifyReply>();

@@ -13,14 +13,14 @@ export const appFailure = (app: string, error: unknown): HotspareError =>
     { cause: error, ...(isMistake(error) ? {} : MAY_PASS) },
   );
 
-/** The message of a syntax error names the place already. */
+/** The message of a syntax error in a module names the place already. */
 function reasonWithPlace(error: unknown): string {
   // Fastify's own text quotes the host's code.
   if (error instanceof Error && "code" in error && /PLUGIN(?:_EXEC)?_TIMEOUT$/.test(String(error.code)))
     return "its function, or a plugin that it registers, did not end in time. A plugin with a third parameter must call it, as done(), and none may await app.ready()";
   // Hotspare throws an error of its own because of what the application does.
   const placeOf = isHotspareError(error) ? nearestPlace : placeInApplication;
-  const place = error instanceof SyntaxError ? null : (placeOf(error) ?? libraryOf(error));
+  const place = error instanceof SyntaxError && error.cause !== undefined ? null : (placeOf(error) ?? libraryOf(error));
   return place === null ? reasonOf(error) : `${reasonOf(error)} (${place})`;
 }
 

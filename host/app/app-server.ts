@@ -27,6 +27,7 @@ import type { LoadedApp } from "./app.ts";
 import {
   explainMissingTable,
   logHandledError,
+  logKeptRefusal,
   logLateFailure,
   logOwnStatus,
   noteError,
@@ -48,14 +49,14 @@ import { guardSocketListeners } from "./calls/socket-listeners.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { requestHasBody } from "./body/request-hash.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
-import { hasRunOnce, misplacedRule, runsOnce, WARM_UP } from "./route-rules.ts";
+import { hasRunOnce, isWarmUp, misplacedRule, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
 import { warnOfListening } from "./calls/warn-of-listening.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
 import { RequestScope, SAFE_METHODS } from "./request-scope.ts";
-import { decodeBody } from "./body/decode-body.ts";
-import { jsonRefusal } from "./body/json-refusal.ts";
+import { replaceDefaultParsers } from "./body/default-parsers.ts";
+import { explainImport } from "./modules/import-module.ts";
 
 export interface AppServerOptions {
   readonly access: PoolAccess;
@@ -90,6 +91,7 @@ export class AppServer {
   readonly failedWrites: FailedWrites;
   /** The Fastify server, for tests (`inject`) and upgrades. */
   readonly fastify: FastifyInstance;
+  readonly #hasCodeOfUser: boolean;
 
   /** Loads the application into a server. @throws {HotspareError} HS_APP_INVALID if it fails to register */
   static async create(options: AppServerOptions): Promise<AppServer> {
@@ -139,7 +141,7 @@ export class AppServer {
         await server.fastify.ready();
       });
     } catch (error) {
-      throw appFailure(options.app.name, error);
+      throw appFailure(options.app.name, explainImport(error));
     }
     if (isOfUser) guardSocketListeners(contexts, watch);
     isLoading = false;
@@ -148,8 +150,16 @@ export class AppServer {
     return server;
   }
 
-  private constructor({ access, log, clock, bodyLimitBytes = BODY_LIMIT_BYTES, trustedProxies }: AppServerOptions) {
+  private constructor({
+    access,
+    app,
+    log,
+    clock,
+    bodyLimitBytes = BODY_LIMIT_BYTES,
+    trustedProxies,
+  }: AppServerOptions) {
     this.pool = access.id;
+    this.#hasCodeOfUser = !OWN_APPS.has(app.name);
     this.unrepeatable = new UnrepeatableRequests(clock);
     // Proxies must hear that the paused handlers have not begun before they hear of the next primary.
     access.on("standby", () => this.unrepeatable.resume());
@@ -170,6 +180,7 @@ export class AppServer {
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
+    if (this.#hasCodeOfUser && isWarmUp(request)) return void response.writeHead(404).end();
     this.unrepeatable.add(request, response);
     this.fastify.server.emit("request", request, response);
   }
@@ -221,7 +232,6 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
       scope.watch(isOfUser);
       pool.enter(request, scope);
-      if (isOfUser && request.url.startsWith(WARM_UP)) return sendNotFound(request, reply);
       const begin = (): void => {
         const late = staleHostError(request, access);
         if (late) scope.fail(late);
@@ -266,6 +276,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
     if (scope?.isExplained !== true) noteError(request, error);
+    if (scope?.isExplained === false && access.serving) logKeptRefusal(request, error);
     // A handler that uses a promise in place of its result throws a TypeError, or refuses the request.
     if (scope !== null && (error instanceof TypeError || (error.statusCode ?? 500) < 500))
       slips.unused(scope.calls.unawaited, request);
@@ -283,7 +294,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     if (scope?.hasThrown === false && followsStream(reply, payload)) return;
     logHandledError(request, reply);
     if (scope?.hasThrown === false && !scope.isExplained && !isHeld(reply))
-      logOwnStatus(request, reply, scope.calls.lastFailure?.error);
+      logOwnStatus(request, reply, payload, scope.calls.lastFailure?.error);
     logLateFailure(payload, request, reply);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
@@ -363,34 +374,4 @@ function forceFields(reply: FastifyReply, failure: HotspareError, { fence }: Poo
 function outcomeOf({ code }: HotspareError): Outcome | null {
   if (code === "HS_NOT_PRIMARY") return "not-primary";
   return code === "HS_NOT_APPLIED" ? "not-applied" : null;
-}
-
-type Parse = (request: FastifyRequest, text: string, done: (error: Error | null, body?: unknown) => void) => void;
-
-/**
- * Replaces Fastify's own parsers of JSON and text, which read every body as UTF-8 and put U+FFFD in the place of what
- * is none. A parser that the application registered or removed stays as it is. Call it after the plugin of that context
- * has registered, because Fastify lets an application replace only its own parsers.
- */
-function replaceDefaultParsers(app: FastifyInstance): void {
-  const parseJson = app.getDefaultJsonParser("error", "error");
-  replace(app, "application/json", (request, text, done) => {
-    void parseJson(request, text, (error, body) => {
-      // Keeps the error, because an application may know its code.
-      if (error) error.message = jsonRefusal(text);
-      done(error, body);
-    });
-  });
-  replace(app, "text/plain", (_request, text, done) => done(null, text));
-}
-
-function replace(app: FastifyInstance, type: string, parse: Parse): void {
-  if (!app.hasContentTypeParser(type)) return;
-  try {
-    app.addContentTypeParser(type, { parseAs: "buffer" }, (request, bytes: Buffer, done) => {
-      parse(request, decodeBody(request, bytes), done);
-    });
-  } catch (error) {
-    if ((error as { code?: unknown }).code !== "FST_ERR_CTP_ALREADY_PRESENT") throw error;
-  }
 }

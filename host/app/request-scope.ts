@@ -121,8 +121,10 @@ export class RequestScope {
   /** Call it before any code of the application runs. Only that of a user may have slips. */
   watch(isOfUser: boolean): void {
     this.calls.forgives = isOfUser;
-    if (isOfUser && !SAFE_METHODS.has(this.#request.method))
-      this.answer.watch(() => !this.#hasReturned && this.calls.haveEnded);
+    if (!isOfUser) return;
+    // A link may log a client in, and its refusal is often a redirect.
+    if (SAFE_METHODS.has(this.#request.method)) this.answer.watch(() => this.#reply.statusCode >= 300);
+    else this.answer.watch(() => !this.#hasReturned && this.calls.haveEnded);
   }
 
   /** Call it with the result of the handler, before Fastify gets that. */

@@ -1,5 +1,7 @@
 /** What a route tells Hotspare in its Fastify `config`: `{ config: { hotspare: { once: true } } }`. */
+import type { IncomingMessage } from "node:http";
 import type { FastifyRequest, RouteOptions } from "fastify";
+import { POOL_HEADER } from "../../shared/wire/headers.ts";
 import { wasSentBefore } from "./proxied-request.ts";
 
 export interface RouteRules {
@@ -34,5 +36,9 @@ export function misplacedRule(route: RouteOptions): string | null {
     : null;
 }
 
-/** Begins the path of the requests that a host sends to itself at its start. No handler of an application gets them. */
+/** Begins the path of the requests that a host sends to itself at its start. No code of a user sees them. */
 export const WARM_UP = "/.warm-up/";
+
+/** A proxy names the pool in each request of a client. */
+export const isWarmUp = ({ url = "", headers }: IncomingMessage): boolean =>
+  url.startsWith(WARM_UP) && headers[POOL_HEADER] === undefined;

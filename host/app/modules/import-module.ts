@@ -19,7 +19,7 @@ const COMMON_JS = /\bmodule\.exports\b|^exports\.[\w$]+\s*=/m;
 const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs-typescript", "typescript"]);
 const BESIDE = ". Put the application below the folder in which Hotspare is installed; see docs/install.md";
 const CHECK_MS = 5000;
-const MAX_CHECKED_FILES = 10;
+const MAX_CHECKED_FILES = 50;
 
 /** The ES modules of users that Node.js loaded last, the newest first. */
 const loaded: string[] = [];
@@ -32,13 +32,18 @@ export async function importModule(url: string): Promise<Readonly<Record<string,
   try {
     return commonJsExports(await import(url));
   } catch (error) {
-    const meant = meantFile(error);
-    if (meant !== null && error instanceof Error)
-      error.message += `. An import needs the whole name of its file: ${meant}`;
-    if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
-    const place = error instanceof SyntaxError ? placeOf(error) : null;
-    throw place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
+    throw explainImport(error);
   }
+}
+
+/** Adds what Node.js leaves out. Also for modules that an application imports later, as a loader of routes does. */
+export function explainImport(error: unknown): unknown {
+  const meant = meantFile(error);
+  if (meant !== null && error instanceof Error)
+    error.message += `. An import needs the whole name of its file: ${meant}`;
+  if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
+  const place = error instanceof SyntaxError ? placeOf(error) : null;
+  return place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
 }
 
 /** Bundlers guess the ending of a file, and Node.js does not. `null`: the error has another cause. */

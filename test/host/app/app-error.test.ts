@@ -3,7 +3,7 @@ import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Readable } from "node:stream";
 import { pino } from "pino";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { AppServer } from "../../../host/app/app-server.ts";
 import type { App } from "../../../host/app/app.ts";
 import { HotspareError } from "../../../shared/errors.ts";
@@ -215,10 +215,60 @@ it("an application with a wrong route schema does not load, also if it catches t
   await expect(loading.then(() => "loaded")).rejects.toMatchObject({ code: "HS_APP_INVALID" });
 });
 
-it("the requests of a host's warm-up reach no wildcard route", async () => {
-  const register: App = async (app) => void app.get("/*", () => "page");
+async function serving(register: App): Promise<AppServer> {
   const app = { name: "test", register, schema: [] };
   const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
-  expect((await own.fastify.inject("/.warm-up/0")).statusCode).toBe(404);
-  await own.close();
+  onTestFinished(() => own.close());
+  return own;
+}
+
+it("the requests of a host's warm-up reach no route and no hook, and those of clients do", async () => {
+  const seen: string[] = [];
+  const own = await serving(async (app) => {
+    app.addHook("onSend", async ({ url }) => void seen.push(url));
+    app.get("/*", () => "page");
+  });
+  const listener = createServer((request, response) => own.handle(request, response)).listen(0, "127.0.0.1");
+  onTestFinished(() => void listener.close());
+  await once(listener, "listening");
+  const url = `http://127.0.0.1:${(listener.address() as AddressInfo).port}/.warm-up`;
+  expect((await fetch(`${url}/0`)).status).toBe(404);
+  expect((await fetch(`${url}/1`, { headers: { "hotspare-pool": "main" } })).status).toBe(200);
+  expect(seen).toEqual(["/.warm-up/1"]);
+});
+
+it("the host's log names a 500 in a web Response", async () => {
+  const own = await serving(async (app) => void app.get("/rpc", () => new Response("no", { status: 500 })));
+  await own.fastify.inject("/rpc");
+  expect(lines).toMatchObject([{ path: "/rpc", msg: "a request failed" }]);
+});
+
+it("the host's log names a bug for which the application answers with 400, but no refusal", async () => {
+  const own = await serving(async (app) => {
+    app.setErrorHandler((_error, _request, reply) => reply.code(400).send("no"));
+    app.get("/bug", () => Promise.reject(new TypeError("x is not a function")));
+    app.get("/refusal", () => Promise.reject(new Error("sold out")));
+  });
+  for (const url of ["/bug", "/refusal"]) await own.fastify.inject(url);
+  expect(lines).toMatchObject([{ path: "/bug" }]);
+});
+
+it("the primary's log names a cache that has kept the refusal of a standby", async () => {
+  const kept = new HotspareError("HS_NOT_PRIMARY", { pool: "main" });
+  const own = await serving(async (app) => void app.get("/", () => Promise.reject(kept)));
+  await own.fastify.inject("/");
+  expect(lines).toEqual([]);
+  await own.fastify.inject("/");
+  expect(JSON.stringify(lines)).toContain("has kept a call that failed");
+});
+
+it("the host's log has the whole path of a request that mounted middleware has shortened", async () => {
+  const own = await serving(async (app) => {
+    app.get("/api/orders", ({ raw }) => {
+      Object.assign(raw, { originalUrl: raw.url, url: "/orders" });
+      throw new Error("a bug");
+    });
+  });
+  await own.fastify.inject("/api/orders");
+  expect(lines).toMatchObject([{ path: "/api/orders" }]);
 });

@@ -59,6 +59,14 @@ describe("loading an application", () => {
     ]);
   });
 
+  it("names a file with a syntax error that the application imports as it registers", async () => {
+    const route = file("route.mjs", "// orders\nexport default (app) => app.get('/', () => 1;\n");
+    const app = file("app.mjs", 'export default async (app) => void (await app.register(import("./route.mjs")));');
+    const words = ["host", "--standalone", "--app", app, "--data", join(folder, "data"), "--listen", "127.0.0.1:0"];
+    const ended = promisify(execFile)(process.execPath, [join(root, "deploy/cli/main.ts"), ...words]);
+    await expect(ended).rejects.toMatchObject({ stderr: expect.stringContaining(`${route}:2`) });
+  });
+
   it("says where an application belongs that does not find Hotspare", async () => {
     const app = file("app.ts", 'import { newJob } from "hotspare"; export default () => newJob;');
     expect(await loadInNode([app])).toEqual([

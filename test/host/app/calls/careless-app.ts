@@ -595,6 +595,11 @@ export default (async (app, { pool }) => {
     sessions.add(request);
     return await reply.code(201).send({});
   });
+  app.get("/wrong-link", { onSend: setsCookie }, async (request, reply) => {
+    await pool.read(request, (db) => db.prepare("select nothing").get()).catch(() => void reply.redirect("/login"));
+    sessions.add(request);
+    return await reply.redirect("/home");
+  });
   const failsMail = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
     events.emit("mail");
     return await onSend(request, reply, await nextTurn(payload));

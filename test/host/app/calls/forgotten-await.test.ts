@@ -615,6 +615,11 @@ it("a refusal without `return` gets neither cookie nor status of the success aft
   expect([status, headers.get("set-cookie")]).toEqual([409, null]);
 });
 
+it("a link that is refused without `return` logs nobody in", async () => {
+  const { headers } = await fetch(`${address}/wrong-link`, { redirect: "manual" });
+  expect([headers.get("location"), headers.get("set-cookie")]).toEqual(["/login", null]);
+});
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/full-disk").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
