@@ -222,7 +222,7 @@ export class PoolBackup {
       }
       if (stop === null) continue;
       await flush(head);
-      if (stop.type === "absent") throw new Gap(`record ${slotAfter(head)} is missing in the vault`);
+      if (stop.type === "absent") throw new Gap(`record ${slotAfter(head)} is missing in the pool's journal`);
       const reason = "reason" in stop ? stop.reason : `record ${slotAfter(head)} cannot be read`;
       throw new HotspareError("HS_RECORD_INVALID", { name: String(slotAfter(head)), reason });
     }

@@ -28,7 +28,7 @@ import {
   poolDecisions,
   type Decisions,
 } from "../../../shared/formats/revisions/decisions.ts";
-import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
+import { exportEntry, isSealedByCopy } from "../../../shared/formats/revisions/pool-decisions.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { dialledProxies } from "./dialled-proxies.ts";
 import type { ClusterSnapshot } from "./cluster-client.ts";
@@ -71,7 +71,7 @@ export interface ClusterStatus extends Omit<View, "proxies" | "addresses" | "sel
 
 /** Returns whether the pool is served and accepts writes, or is exported and should not be served. */
 export const isAsWanted = ({ state, exported = null }: Pick<PoolStatus, "state" | "exported">): boolean =>
-  state === "serving" || exported !== null;
+  state === "serving" || (exported !== null && !isSealedByCopy(exported));
 
 /** The means to ask the nodes. */
 export interface StatusQuery {
@@ -264,7 +264,9 @@ async function viewOfHosts(config: Config, { sockets, clock, snapshot }: StatusQ
   const hosts = answers.map(({ id, ...answer }): HeardHost => {
     const whole = signed?.hosts.find(({ host }) => host.id === id)?.report;
     const heard = { id, ageMs: 0, isFresh: true };
-    if (answer.body === null) return { ...heard, health: "down", reason: answer.reason, report: null };
+    // A failure of TLS may be one of this machine.
+    if (answer.body === null)
+      return { ...heard, health: answer.isUntrusted ? "unknown" : "down", reason: answer.reason, report: null };
     return { ...heard, health: "up", reason: null, report: whole ?? { ...answer.body, probe: answer.body.vault } };
   });
   const bodies = answers.flatMap(({ body }) => body ?? []);

@@ -2,6 +2,7 @@
  * Plans and orders a forced takeover, and describes its consequences first. No acknowledged write is at risk: the new
  * primary reads the journal as after any other failure.
  */
+import { isBehind } from "../../../shared/wire/stranded.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
@@ -84,9 +85,7 @@ export function planTakeover(
       fence: newestFence(snapshot, pool),
       ranked,
       entering,
-      isVaultOld: snapshot.hosts.some(({ host }) =>
-        poolEntryAt(snapshot, host.id, pool)?.alarm?.startsWith("HS_VAULT_BEHIND"),
-      ),
+      isVaultOld: snapshot.hosts.some(({ host }) => isBehind(poolEntryAt(snapshot, host.id, pool)?.alarm ?? null)),
       unheard: serving === null ? unheardPrimary(snapshot, pool) : null,
     };
   const judged = to === null ? ranked : ranked.filter(({ host }) => host === to);

@@ -42,6 +42,9 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const entry = poolEntryAt(order.snapshot, successor, pool);
     const { entriesMs = 0, untried } = entry ?? {};
     const late = lateEntries(config, successor, entry);
+    const doubts = [late, entry?.shortage && `On ${successor} ${entry.shortage}`].flatMap((text) =>
+      text ? `${text}. ` : [],
+    );
     if (untried !== undefined)
       throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
@@ -75,7 +78,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       })),
       agreed: { from },
       dryRun: {
-        text: `${plainTable(["host", "is", "slot", "lag", "because"], rows)}\n\npool ${pool} would move from ${from} to ${successor}${unless}; ${pause}. ${late === null ? "" : `${late}. `}${UNCHANGED}`,
+        text: `${plainTable(["host", "is", "slot", "lag", "because"], rows)}\n\npool ${pool} would move from ${from} to ${successor}${unless}; ${pause}. ${doubts.join("")}${UNCHANGED}`,
         result: { pool, from, ...answer, pauseMs, ...(refused !== null && { writesRefused: refused }) },
       },
     };

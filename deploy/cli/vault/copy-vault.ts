@@ -29,7 +29,7 @@ import {
   type DecisionSource,
   type Decisions,
 } from "../../../shared/formats/revisions/decisions.ts";
-import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
+import { exportEntry, VAULT_COPIED } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { RevisionLog } from "../../../shared/formats/revisions/revision-log.ts";
 import { poolFolder } from "../../../shared/vault/layout.ts";
 import { placeLabel } from "../../../shared/vault/vault-place.ts";
@@ -140,7 +140,7 @@ async function hashAt({ vault }: OpenVault, pool: PoolId, at: Slot): Promise<Sha
 async function seal(options: CopyVaultOptions, pool: PoolId): Promise<void> {
   const { from, to, random } = options;
   const change = { type: "pool-export", pool } as const;
-  await publish(options, from, `the vault was copied to ${placeLabel(to.directory)}`, (before, decided) =>
+  await publish(options, from, `${VAULT_COPIED} ${placeLabel(to.directory)}`, (before, decided) =>
     exportReason(before, pool) === null ? { change, decisions: applyDecision(before, change, decided) } : null,
   );
   for (let tries = 0; tries < TRIES; tries += 1) {

@@ -14,7 +14,15 @@ import { isActive, UNDER_SYSTEMD, type Around, type JudgedView } from "./judged-
 import type { PoolStatus } from "../status-view.ts";
 import { clusterAddresses } from "../address-view.ts";
 import { addressFindings } from "./address-findings.ts";
-import { failing, refusingWrites, takingOver, unserved, vaultAway, withoutSuccessor } from "./pool-findings.ts";
+import {
+  failing,
+  refusingWrites,
+  sealedByCopy,
+  takingOver,
+  unserved,
+  vaultAway,
+  withoutSuccessor,
+} from "./pool-findings.ts";
 import { isServedElsewhere, partlyReached } from "./reach-findings.ts";
 import { silentHosts, silentProxies } from "./silent-findings.ts";
 
@@ -40,6 +48,7 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...vaultAway(view).map(withEvents).map(asOutage),
     ...refusingWrites(view).map(asOutage),
     ...failing(view).map(asOutage),
+    ...sealedByCopy(view).map(asOutage),
     ...causes,
     ...(reach.get("bad") ?? []),
     ...unserved({ ...view, pools: unrouted }, around)

@@ -6,6 +6,8 @@ import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { hostsBack, isOffline } from "./silent-findings.ts";
 import { FAILS_WRITES, HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
 import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
+import { isBehind } from "../../../shared/wire/stranded.ts";
+import { isSealedByCopy } from "../../../shared/formats/revisions/pool-decisions.ts";
 
 const SUBJECT = "pools";
 
@@ -125,11 +127,31 @@ const OTHER_STATES: ReadonlySet<string> = new Set([
   "taking-over",
 ]);
 
+/** Hosts try again and again to take over from a vault that lacks records. */
+const isInVain = (pool: PoolStatus, hosts: readonly HostStatus[]): boolean =>
+  pool.state === "taking-over" && lacksRecords(pool, hosts);
+
+const lacksRecords = ({ id }: PoolStatus, hosts: readonly HostStatus[]): boolean =>
+  hosts.some(({ alarms }) =>
+    alarms.some((text) => text.startsWith(`${id}: `) && (isBehind(text) || text.includes("HS_RECORD_MISSING"))),
+  );
+
+export function sealedByCopy({ pools }: JudgedView): readonly Finding[] {
+  const sealed = pools.filter(({ exported }) => isSealedByCopy(exported));
+  if (sealed.length === 0) return [];
+  const cause = "hotspare vault copy has not ended, or the hosts still use the old vault";
+  const cure =
+    "stop all hosts, run the same hotspare vault copy again until it succeeds, and start them with the configuration of the new vault";
+  const line = lastingError(SUBJECT, `no host serves ${namesOf(sealed)}: ${cause}`, cure);
+  const finish = step("Finish the copy.", `To do so, ${cure}.`, null);
+  return [{ ...bad(`No host serves ${namesOf(sealed)}.`, `Either ${cause}.`, finish), lines: [line] }];
+}
+
 export function unserved(
   { pools, hosts, maintenance: present = null }: JudgedView,
   around: Around,
 ): readonly Finding[] {
-  const waiting = pools.filter((pool) => isActive(pool) && !OTHER_STATES.has(pool.state));
+  const waiting = pools.filter((pool) => isActive(pool) && (!OTHER_STATES.has(pool.state) || isInVain(pool, hosts)));
   if (waiting.length === 0) return [];
   const left = hosts.filter((host) => !isSilent(host) && !isOffline(host)).length;
   const all = waiting.length === pools.filter(isActive).length;
@@ -137,10 +159,12 @@ export function unserved(
     waiting.flatMap(({ id, awaits = null }) =>
       awaits === null ? [] : [`${id} waits for ${awaits}, which served it last. `],
     )[0] ?? "";
-  const isVaultOld = hosts.some(({ alarms }) => alarms.some((text) => text.includes("HS_VAULT_BEHIND")));
+  const isVaultOld = hosts.some(({ alarms }) => alarms.some(isBehind));
   const saved = isVaultOld
     ? "The vault is older than the data of the hosts, and lacks acknowledged writes. Keep the data folders of all hosts."
-    : "No acknowledged write is lost.";
+    : waiting.some((pool) => lacksRecords(pool, hosts))
+      ? "The vault lacks records. Keep the data folders of all hosts."
+      : "No acknowledged write is lost.";
   const finding = bad(
     all ? "No host serves." : `${namesOf(waiting)} ${waiting.length === 1 ? "is" : "are"} not served.`,
     `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
@@ -219,8 +243,8 @@ const unwritablePrimary = ({ primary }: PoolStatus): readonly string[] =>
 export const onlyAtText = ({ onlyAt = [] }: PoolStatus): string | null =>
   onlyAt.length === 0 ? null : `only ${onlyAt.join(", ")} ${onlyAt.length === 1 ? "has" : "have"} it`;
 
-export function takingOver({ pools, proxies, maintenance = null }: JudgedView): readonly Finding[] {
-  const moving = pools.filter(({ state }) => state === "taking-over");
+export function takingOver({ pools, hosts, proxies, maintenance = null }: JudgedView): readonly Finding[] {
+  const moving = pools.filter((pool) => pool.state === "taking-over" && !isInVain(pool, hosts));
   if (moving.length === 0) return [];
   const impatient = proxies.filter(({ version = null }) => replacesBusyHosts(version)).map(({ id }) => id);
   const advice =

@@ -179,3 +179,10 @@ const without = <Entry extends { readonly pool: string }>(entries: readonly Entr
   entries.filter((entry) => entry.pool !== pool);
 
 const refused = (reason: string): HotspareError => new HotspareError("HS_DECISION_REFUSED", { reason });
+
+/** Begins the reason for which `vault copy` stops a pool: in the old vault for good, and in the new one until the copy is whole. */
+export const VAULT_COPIED = "the vault was copied to";
+
+/** Whether that command has exported the pool. No operator wants hosts to run on such a vault. */
+export const isSealedByCopy = (exported: { readonly reason: string } | null | undefined): boolean =>
+  exported?.reason.startsWith(VAULT_COPIED) === true;

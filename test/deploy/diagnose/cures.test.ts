@@ -406,13 +406,35 @@ describe("the doctor's advice keeps the writes of two vaults", () => {
     expect((await put("since", "{}")).ok).toBe(true);
 
     const cure =
-      "run hotspare checkpoint --pool other, stop all hosts, add what this vault lacks of pools/main and pools/other/files from the newest one with cp -anT, and start the hosts";
+      "run hotspare checkpoint --pool other, stop all hosts, add what this vault lacks of pools/main from the newest one with cp -anT, and start the hosts";
     await until(async () => (await errorsAt("host-a")).some(({ mend }) => mend.includes(cure)), PATIENTLY);
     const words = ["checkpoint", "--pool", "other", "--config", nodes.configOf("host-a")];
     expect(await hotspare(words, { clock: systemClock, env: process.env })).toMatchObject({ code: 0 });
     await whileStopped(() => cpSync(main(newest), main(vault), ONLY_NEW));
     await contentAt("host-a");
     for (const name of ["before", "since"]) expect((await fetch(`${nodes.url()}/spaces/${name}`)).status).toBe(200);
+  });
+});
+
+describe("the doctor's advice brings a stored file back", () => {
+  afterAll(() => nodes.end());
+
+  test("the vault has lost its content", async () => {
+    nodes = await Nodes.make({ hosts: 2, proxies: 1, onMembers: false });
+    nodes.startAll();
+    await nodes.served();
+    for (const path of ["shop", "shop/files/cat.json"]) expect((await put(path, "{}")).ok).toBe(true);
+    const [files, copy] = [join(nodes.folder, "vault/pools/main/files"), join(nodes.folder, "copy")];
+    renameSync(files, copy);
+
+    const cure = "hotspare vault verify names them. Copy them from another copy of the vault";
+    await until(async () => (await errorsAt("host-a")).some(({ mend }) => mend.startsWith(cure)), PATIENTLY);
+    const verify = () =>
+      hotspare(["vault", "verify", "--config", nodes.config], { clock: systemClock, env: process.env });
+    expect(await verify()).toMatchObject({ code: 65, out: expect.stringContaining('belongs to the file "cat.json"') });
+    cpSync(copy, files, ONLY_NEW);
+    await contentAt("host-a");
+    expect(await verify()).toMatchObject({ code: 0 });
   });
 });
 

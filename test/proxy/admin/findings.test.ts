@@ -320,6 +320,22 @@ describe("the status page begins with", () => {
     });
   });
 
+  test.for(["HS_VAULT_BEHIND", "HS_RECORD_MISSING"])("the vault that lacks records during a takeover (%s)", (code) => {
+    const status = statusOf(followed());
+    const pools = status.pools.map((pool) => ({ ...pool, state: "taking-over" }));
+    const hosts = status.hosts.map((host) => ({ ...host, alarms: [`main: ${code}: slot 7: it is gone`] }));
+    const found = findings({ ...status, pools, hosts });
+    expect(found[0]).toMatchObject({ tone: "bad", detail: expect.stringContaining("Keep the data folders") });
+    expect(JSON.stringify(found)).not.toMatch(/nothing for you to do|No acknowledged write is lost/);
+  });
+
+  test("the copy of the vault that has not ended", () => {
+    const status = statusOf(followed());
+    const exported = { pool: "main", by: "root", atMs: 0, reason: "the vault was copied to members" };
+    const pools = status.pools.map((pool) => ({ ...pool, state: "exported", exported }));
+    expect(findings({ ...status, pools })[0]).toMatchObject({ tone: "bad", headline: "No host serves main." });
+  });
+
   test("the advice to distribute a new CA, and not to replace the certificate that it has signed", () => {
     const status = statusOf(followed());
     const certificates = [{ reason: "tls.control.cert: another CA has signed the new certificate", isRejected: false }];

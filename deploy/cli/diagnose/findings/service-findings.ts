@@ -5,6 +5,7 @@ import { exclusionReason, poolDecisions } from "../../../../shared/formats/revis
 import {
   exportedText,
   exportEntry,
+  isSealedByCopy,
   soleHostOf,
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
@@ -17,7 +18,7 @@ import {
   vaultProblemOf,
 } from "../../../../shared/wire/eligibility.ts";
 import { UNUSABLE_FOLDER } from "../../../../shared/wire/program-report.ts";
-import { stuckAtOf } from "../../../../shared/wire/stranded.ts";
+import { isBehind, stuckAtOf } from "../../../../shared/wire/stranded.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import { vaultCure } from "./vault-findings.ts";
 import {
@@ -92,10 +93,10 @@ function behindAlike(
   // Since then other hosts may have acknowledged writes that the newer vault lacks.
   const mend =
     whole !== null
-      ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again. Stored files are only in the newest vault: add any ${pools.map(filesOf).join(" and ")} from there with cp -anT`
+      ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again. Keep the newest vault until hotspare vault verify misses no stored file`
       : isServed
         ? `keep the data folder of ${hosts}: it may have the only copy of these writes; see ${guide}`
-        : `${putBack(pools, facts)}. If that one is lost, keep all data folders, and see ${guide}`;
+        : `${putBack(pools, facts)}. If the newest vault is lost, keep all data folders, and see ${guide}`;
   return [passingError("vault", text, mend, { states: pools.map(trouble.behind) })];
 }
 
@@ -103,18 +104,16 @@ function behindAlike(
 function putBack(behindPools: readonly string[], { status }: DoctorFacts): string {
   const served = status.pools.filter(({ state }) => state === "serving").map(({ id }) => id);
   const checkpoints = served.map((id) => `run hotspare checkpoint --pool ${id}, `).join("");
-  const folders = [...behindPools.map((id) => `pools/${id}`), ...served.map(filesOf)].join(" and ");
-  return `keep both vaults, ${checkpoints}stop all hosts, add what this vault lacks of ${folders} from the newest one with cp -anT, and start the hosts`;
+  const folders = behindPools.map((id) => `pools/${id}`).join(" and ");
+  return `keep both vaults, ${checkpoints}stop all hosts, add what this vault lacks of ${folders} from the newest one with cp -anT, and start the hosts. Then hotspare vault verify names stored files that are still missing`;
 }
-
-/** A checkpoint has no stored files. */
-const filesOf = (pool: string): string => `pools/${pool}/files`;
 
 /** Returns findings for a pool that operators exported or that one host serves alone; `null`: neither. */
 function wanted(pool: PoolConfig, facts: DoctorFacts): readonly FindingLine[] | null {
   const { id } = pool;
   const decided = poolDecisions(facts.decisions);
   const [exported, alone] = [exportEntry(decided, id), soleHostOf(decided, id)];
+  if (isSealedByCopy(exported)) return [];
   if (exported !== null) return [ok(SUBJECT, `pool ${id} is not served: ${exportedText(exported)}`)];
   if (alone === null) return null;
   const text = `pool ${id} does not fail over: ${soleHostText(alone)}`;
@@ -314,8 +313,6 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   if (!unfit.includes("the vault")) return PAUSED.test(unfit) ? TRIES_AGAIN : OTHER_CURE;
   return `${vaultCure(facts, "check the share on its machine")}; the host can take over again as soon as it can write`;
 }
-
-export const isBehind = (alarm: string | null): boolean => alarm?.startsWith("HS_VAULT_BEHIND") === true;
 
 function lagging(pool: string, { host, unfit, alarm, lagMs }: Behind, farMs: number): readonly FindingLine[] {
   if (unfit !== null || alarm !== null || lagMs <= farMs) return [];
