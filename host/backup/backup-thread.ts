@@ -52,6 +52,7 @@ const responder = new ThreadResponder<BackupRequest>({
     const known = (begins ? undefined : pools.get(pool)) ?? new PoolBackup(source, pool);
     pools.set(pool, known);
     const reached = await known.pass(upTo, keepMs);
+    await known.addLateContents(systemClock.monotonicMs());
     copied.set(pool, reached);
     return reached;
   },

@@ -9,6 +9,7 @@ import type { Manifest } from "../../shared/formats/checkpoint/manifest.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
 import { MAX_RECORD_BYTES } from "../../shared/formats/journal/record-codec.ts";
 import { contentName, recordName, type ContentObject } from "../../shared/vault/layout.ts";
+import { sha256 as sha256Of } from "../../shared/hash.ts";
 import { PART_BYTES } from "../app/files/split-stream.ts";
 import { FenceChain } from "../vault/fence-chain.ts";
 import { listContents } from "../app/files/file-contents.ts";
@@ -80,7 +81,7 @@ export async function readAlive(
 const encodeAlive = (keys: readonly string[]): Promise<Buffer> =>
   collect(zstd.compress([Buffer.from(keys.join("\n"))]));
 
-/** Does nothing if the line has it, or if it was removed from the vault, because then no state needs it. */
+/** Does nothing if the line has it, or if the vault does not have it intact: damaged bytes would keep a repaired content out. */
 export async function copyContent(
   { vault, backup, signal }: BackupSource,
   { line, base, object }: { readonly line: LineId; readonly base: number; readonly object: ContentObject },
@@ -90,7 +91,7 @@ export async function copyContent(
   if (copied.has(key)) return;
   signal.throwIfAborted();
   const bytes = await vault.get(contentName(line.pool, object), { offset: 0, maxBytes: PART_BYTES });
-  if (bytes === null) return;
+  if (bytes === null || sha256Of(bytes) !== object.sha256) return;
   await createFile(backup, backedUpContentName(line, base, object), bytes);
   copied.add(key);
 }

@@ -6,14 +6,20 @@
  * new line and leaves the old one as it is.
  */
 import { nextHead, slotAfter, type Head } from "../../shared/formats/journal/head.ts";
-import type { EncodedRecord } from "../../shared/formats/journal/record.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { slot, type Slot } from "../../shared/position.ts";
 import { MAX_RECEIPT_BYTES } from "../../shared/formats/receipt/receipt.ts";
-import { parseContentName, receiptName, receiptsFolder, type VaultName } from "../../shared/vault/layout.ts";
+import {
+  contentFolder,
+  parseContentName,
+  receiptName,
+  receiptsFolder,
+  type ContentObject,
+  type VaultName,
+} from "../../shared/vault/layout.ts";
 import { JournalReader } from "../vault/journal-reader.ts";
-import { listContents } from "../app/files/file-contents.ts";
+import { listContents, REST_PER_FOLDER_MS } from "../app/files/file-contents.ts";
 import { isBegun, listLines, readLine, type BackupLine } from "./backup-line.ts";
 import { lineReceiptsFolder, packName, type LineId } from "./backup-names.ts";
 import { createFile, type BackupSource } from "./backup-source.ts";
@@ -45,7 +51,7 @@ interface OpenLine {
   head: Head | null;
   sinceBase: number;
   /** Keys of the contents of files that it has. */
-  readonly contents: Set<string>;
+  contents: Set<string>;
   /** Number of bases when old ones were last removed. */
   tidied: number;
   /** Epoch of the newest term whose receipt it has, or does not wait for any more. */
@@ -69,6 +75,7 @@ export class PoolBackup {
   readonly #pool: PoolId;
   readonly #reader: JournalReader;
   #line: OpenLine | null = null;
+  #lateDueMs = Number.NEGATIVE_INFINITY;
 
   constructor(source: BackupSource, pool: PoolId) {
     this.#source = source;
@@ -95,6 +102,19 @@ export class PoolBackup {
     }
   }
 
+  /**
+   * Copies contents that the vault lacked when their record or base was copied, and that somebody has put back since. Call it
+   * after a pass. It lists all folders of contents, so it rests in proportion to their number.
+   */
+  async addLateContents(nowMs: number): Promise<void> {
+    const line = this.#line;
+    if (line === null || nowMs < this.#lateDueMs) return;
+    const objects = await listContents(this.#source.vault, this.#pool);
+    await this.#copyContents(line, objects);
+    const folders = new Set(objects.map(({ sha256 }) => contentFolder(this.#pool, sha256)));
+    this.#lateDueMs = nowMs + (folders.size + 1) * REST_PER_FOLDER_MS;
+  }
+
   async #pass(upTo: Slot, keepMs: number): Promise<Slot> {
     // Another host may have a newer history, or the vault an older one.
     if (this.#line?.head && this.#line.head.slot > upTo) this.#line = null;
@@ -106,7 +126,9 @@ export class PoolBackup {
     await this.#renewBase(line, keepMs);
     await this.#merge(line);
     // Bases and lines get older all the time, but only a younger base makes them superfluous.
-    if (line.bases.length !== line.tidied) line.bases = await removeOld(this.#source, { ...line, keepMs });
+    const before = line.bases.length;
+    if (before !== line.tidied) line.bases = await removeOld(this.#source, { ...line, keepMs });
+    if (line.bases.length < before) line.contents = await this.#contentsOf(line.id);
     line.tidied = line.bases.length;
     return line.head?.slot ?? slot(0);
   }
@@ -120,10 +142,12 @@ export class PoolBackup {
     const bases = await readBases(backup, line);
     const end = await this.#endOf(line, bases);
     if (end === null || !(await this.#goesOnAfter(end.head))) return null;
-    const contents = [...(await listContentNames(backup, line.id)).keys()].flatMap(
-      (name) => parseContentName(name) ?? [],
-    );
-    return { id: line.id, bases, ...end, contents: new Set(contents.map(contentKey)), small: [], tidied: -1, dated: 0 };
+    return { id: line.id, bases, ...end, contents: await this.#contentsOf(line.id), small: [], tidied: -1, dated: 0 };
+  }
+
+  async #contentsOf(id: LineId): Promise<Set<string>> {
+    const names = [...(await listContentNames(this.#source.backup, id)).keys()];
+    return new Set(names.flatMap((name) => parseContentName(name) ?? []).map(contentKey));
   }
 
   async #endOf(
@@ -214,7 +238,10 @@ export class PoolBackup {
       for (const sealed of records) {
         const next = nextHead(head, sealed);
         if (!next.ok) throw new NewHistory(next.violation.reason);
-        await this.#copyContents(line, sealed);
+        await this.#copyContents(
+          line,
+          contentsIn(sealed.record) ?? (await listContents(this.#source.vault, this.#pool)),
+        );
         packed.push({ at: next.head.slot, bytes: sealed.bytes });
         bytes += sealed.bytes.length;
         head = next.head;
@@ -262,8 +289,7 @@ export class PoolBackup {
     if (bytesOf(line.small) > JOINED_BYTES) line.small = [];
   }
 
-  async #copyContents(line: OpenLine, { record }: EncodedRecord): Promise<void> {
-    const objects = contentsIn(record) ?? (await listContents(this.#source.vault, this.#pool));
+  async #copyContents(line: OpenLine, objects: readonly ContentObject[]): Promise<void> {
     const base = line.bases[0]?.id.slot ?? 0;
     for (const object of objects) await copyContent(this.#source, { line: line.id, base, object }, line.contents);
   }

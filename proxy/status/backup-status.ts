@@ -75,7 +75,10 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
       "mount its disk on each host's machine; copying then goes on by itself. If the backups were deleted, write another empty folder or prefix into backup[].to, and restart the hosts one after the other",
   ],
   [SOURCE_AWAY, () => "bring the vault back; copying then goes on by itself"],
-  ["is missing in the vault", (pool) => `run hotspare checkpoint --pool ${pool}: the backup goes on from there`],
+  [
+    "is missing in the pool's journal",
+    (pool) => `run hotspare checkpoint --pool ${pool}: the backup goes on from there`,
+  ],
   ["but a later fence refers to it", () => LOST_FENCE_CURE],
 ];
 

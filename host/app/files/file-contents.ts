@@ -15,6 +15,9 @@ import {
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { PART_BYTES } from "./split-stream.ts";
 
+/** The pause between two searches of all contents, for each of their up to 256 folders: a bucket charges for listings. */
+export const REST_PER_FOLDER_MS = 5000;
+
 export async function listContents(vault: Vault, pool: PoolId): Promise<readonly ContentObject[]> {
   const folder = filesFolder(pool);
   const objects: ContentObject[] = [];

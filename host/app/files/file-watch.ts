@@ -11,6 +11,7 @@ import type { LostFiles } from "../../../shared/wire/stranded.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 import type { BlobStore } from "./blob-store.ts";
 import { isUsed, type SizedObject } from "./content-table.ts";
+import { REST_PER_FOLDER_MS } from "./file-contents.ts";
 import { MAX_MISSING } from "./missing-objects.ts";
 
 export interface FileWatchOptions {
@@ -21,8 +22,6 @@ export interface FileWatchOptions {
 }
 
 const GAP_MS = 10_000;
-/** The pause after a search, for each of its up to 256 folders: a bucket charges for listings. */
-const REST_MS = 5000;
 
 export class FileWatch {
   readonly #options: FileWatchOptions;
@@ -82,7 +81,7 @@ export class FileWatch {
     }
     const known = this.#lost.length;
     this.#lost = await this.#stillUsed([...found.values()]);
-    this.#dueMs = clock.monotonicMs() + folders * REST_MS;
+    this.#dueMs = clock.monotonicMs() + folders * REST_PER_FOLDER_MS;
     if (this.#lost.length > known) log.error({ ...this.lost }, "the vault has lost contents of files");
   }
 

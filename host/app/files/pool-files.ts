@@ -128,6 +128,7 @@ export class PoolFiles implements Files {
   refer(db: Db, content: StoredContent): Sha256 {
     const sha256 = parseSha256(content.sha256);
     const stored = this.#unreferenced.find(sha256);
+    this.#unreferenced.addReplaced(stored?.parts ?? []);
     if (stored !== null) addReference(db, stored, termOf(this.#options.access));
     else if (!addReferenceToKnown(db, sha256)) throw new HotspareError("HS_FILE_EXPIRED", { sha256 });
     return sha256;

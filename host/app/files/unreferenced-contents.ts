@@ -31,6 +31,11 @@ export class UnreferencedContents {
     this.#duplicates.push(...madeOf({ parts }));
   }
 
+  /** Adds the damaged objects that a write replaces by these parts. They would fail each check and copy of the vault. */
+  addReplaced(parts: DurableContent["parts"]): void {
+    this.#duplicates.push(...parts.flatMap(({ heals }) => heals ?? []));
+  }
+
   find(sha256: string): DurableContent | null {
     return this.#contents.get(sha256)?.whole ?? null;
   }

@@ -7,8 +7,9 @@ import { decodePack, encodePack } from "../../../host/backup/pack-codec.ts";
 import { PoolBackup } from "../../../host/backup/pool-backup.ts";
 import { JournalReader } from "../../../host/vault/journal-reader.ts";
 import { isHotspareError } from "../../../shared/errors.ts";
-import { slot } from "../../../shared/position.ts";
-import { recordName } from "../../../shared/vault/layout.ts";
+import { epoch, slot } from "../../../shared/position.ts";
+import { sha256 } from "../../../shared/hash.ts";
+import { contentName, recordName } from "../../../shared/vault/layout.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { BucketVault } from "../../../shared/vault/bucket/bucket-vault.ts";
@@ -64,6 +65,21 @@ test("each pass adds what is new, and another host continues the line", async ()
   await publish(vault, chain);
   expect(await new PoolBackup(sourceOf(vault, backup, 8), POOL).pass(slot(8), KEEP_MS)).toBe(8);
   expect(await backedUp(backup)).toEqual([hashesOf(chain)]);
+});
+
+test("the backup of an idle pool gets a content that was put back into the vault, but never half of it", async () => {
+  const [vault, backup, bytes] = [memory(1), memory(2), Buffer.from("precious")];
+  const name = contentName(POOL, { sha256: sha256(bytes), epoch: epoch(1), number: 1 });
+  await publish(vault, history(1));
+  const host = new PoolBackup(sourceOf(vault, backup), POOL);
+  await host.pass(slot(2), KEEP_MS);
+  await vault.put(name, bytes.subarray(0, 4));
+  await host.addLateContents(0);
+  await vault.remove(name);
+  await vault.put(name, bytes);
+  await host.addLateContents(60_000);
+  const line = await LineVault.open(backup, (await listLines(backup, POOL))[0]!);
+  expect(await line.get(name, { offset: 0, maxBytes: 100 })).toEqual(bytes);
 });
 
 test("a bucket gets one request for a pass with new records, and none without", async () => {

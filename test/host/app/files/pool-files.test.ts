@@ -102,6 +102,8 @@ describe("a damaged content of a file", () => {
     await pool.store("b", text("precious"));
     const now = (await pool.objects()).filter(({ number }) => number !== damaged?.number);
     expect(now).toHaveLength(1);
+    await pool.pass(GRACE_MS);
+    expect(await pool.objects()).toEqual(now);
     expect(await pool.bytesOf("a")).toEqual(text("precious"));
   });
 });
