@@ -34,8 +34,18 @@ export function sendErrorResponse(
   const problem = problemFor(error, request);
   unjudged.delete(request);
   if (!isLogged) logIfMistake(error, request, problem.status);
+  // Such as `retry-after` of a 429.
+  if (statusOf(error) !== null) void reply.headers(fieldsOf(error));
   sendProblem(reply, problem);
 }
+
+/** An error of an HTTP client has all headers of another server's answer, so only those that belong to a refusal count. */
+const fieldsOf = (error: unknown): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries((error as { readonly headers?: Record<string, string> }).headers ?? {}).filter(([name]) =>
+      /^(?:allow|content-range|retry-after|www-authenticate)$/i.test(name),
+    ),
+  );
 
 /** Errors that have not reached `sendErrorResponse`. They never do if the application has its own error handler. */
 const unjudged = new WeakMap<FastifyRequest, unknown>();

@@ -12,6 +12,7 @@
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
+import { unseen } from "../../shared/runtime/application-place.ts";
 import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { LeavingAnswer } from "./calls/leaving-answer.ts";
@@ -64,8 +65,9 @@ export class RequestScope {
     this.#reply = reply;
     this.#force = force;
     const { raw } = reply;
+    const log = (error: Error): void => logFailure(request, error, error);
     // Without a listener, bytes after the end of the answer would end the process.
-    raw.on("error", (error) => logFailure(request, error, error));
+    raw.on("error", log);
     raw.once("pipe", (source) => logPipedObjects(source, request, reply));
     const hold = (): void => holdEnd(raw, this, (error, isLogged) => this.failRaw(error, isLogged));
     const isSafe = SAFE_METHODS.has(request.method);
@@ -78,7 +80,7 @@ export class RequestScope {
       isOver: () => raw.writableEnded || raw.destroyed || this.answer.hasLeft,
       ...(isSafe && { onFirst: hold }),
     });
-    this.answer = new LeavingAnswer(reply, this.calls);
+    this.answer = new LeavingAnswer(reply, this.calls, log);
     this.#identity = identify(request.raw);
     this.#hash = this.#identity.key && !isSafe ? new RequestHash(request.raw) : null;
   }
@@ -250,12 +252,12 @@ export class RequestScope {
   #overrideHead(): void {
     const { raw } = this.#reply;
     const writeHead = raw.writeHead.bind(raw) as (...rest: readonly unknown[]) => typeof raw;
-    raw.writeHead = (status: number, ...rest: readonly unknown[]) => {
+    raw.writeHead = unseen((status: number, ...rest: readonly unknown[]) => {
       const failure = this.conclude();
       if (failure === null) return writeHead(status, ...rest);
       this.#force(this.#reply, failure);
       return writeHead(failure.status, ...rest);
-    };
+    });
   }
 
   #misuse(name: string | null): string | null {

@@ -25,6 +25,21 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
+/**
+ * Takes the frames of `call` out of its errors: the first frame decides whether a crash is blamed on Hotspare. Each function
+ * that takes the place of one of Fastify or Node.js needs this.
+ */
+export function unseen<Rest extends readonly unknown[], Result>(call: (...rest: Rest) => Result): typeof call {
+  return function outermost(...rest) {
+    try {
+      return call(...rest);
+    } catch (error) {
+      if (error instanceof Error && placeInApplication(error) === null) Error.captureStackTrace(error, outermost);
+      throw error;
+    }
+  };
+}
+
 /** Names the package whose code has thrown, such as a plugin; `null`: none has. */
 export function libraryOf(error: unknown): string | null {
   const [place = ""] = placesOf(error);

@@ -6,6 +6,7 @@
 import { Stream } from "node:stream";
 import type { FastifyReply } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
+import { unseen } from "../../../shared/runtime/application-place.ts";
 import type { PoolCalls } from "./pool-calls.ts";
 
 interface HeldScope {
@@ -76,10 +77,10 @@ export function withholdCookies(reply: FastifyReply, statusFor = (status: number
   const { raw } = reply;
   const writeHead = raw.writeHead.bind(raw);
   // Plugins add the cookies of the handler in their own hooks, which run later.
-  raw.writeHead = (status: number, ...head: readonly unknown[]): typeof raw => {
+  raw.writeHead = unseen((status: number, ...head: readonly unknown[]): typeof raw => {
     reply.removeHeader("set-cookie");
     return Reflect.apply(writeHead, raw, [statusFor(status), ...head]) as typeof raw;
-  };
+  });
 }
 
 /** A handler may await a call later, and handle its failure then. */

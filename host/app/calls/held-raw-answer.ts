@@ -1,5 +1,6 @@
 /** Holds an answer that a handler writes to the connection itself, until the calls of its request have ended. */
 import type { ServerResponse } from "node:http";
+import { unseen } from "../../../shared/runtime/application-place.ts";
 import type { PoolCalls } from "./pool-calls.ts";
 
 interface Held {
@@ -65,18 +66,6 @@ function holdBytes(raw: ServerResponse, request: Held): void {
   };
   const write = raw.write.bind(raw) as (...rest: readonly unknown[]) => boolean;
   const flushHeaders = raw.flushHeaders.bind(raw);
-  raw.write = unseen((...rest) => held(() => write(...rest)));
+  raw.write = unseen((...rest: readonly unknown[]) => held(() => write(...rest)));
   raw.flushHeaders = unseen(() => held(flushHeaders));
-}
-
-/** Takes the frames of `call` out of its errors: the first frame decides whether a crash is blamed on Hotspare. */
-function unseen<Result>(call: (...rest: readonly unknown[]) => Result): typeof call {
-  return function outermost(...rest) {
-    try {
-      return call(...rest);
-    } catch (error) {
-      if (error instanceof Error) Error.captureStackTrace(error, outermost);
-      throw error;
-    }
-  };
 }

@@ -4,21 +4,25 @@
  * hooks it does not: they may store a session, or fail.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { FastifyReply } from "fastify";
+import type { FastifyError, FastifyReply } from "fastify";
+import { unseen } from "../../../shared/runtime/application-place.ts";
 import { withholdCookies } from "./held-answer.ts";
 import { PoolCalls } from "./pool-calls.ts";
 
 const inHooks = new AsyncLocalStorage<LeavingAnswer>();
+const SECOND_ANSWER = "a second answer came while an onError hook ran. Is a `return` missing before reply.send?";
 
 export class LeavingAnswer {
   /** Whether a write came after the answer. Its error must not take the place of that. */
   #hasRefused = false;
   readonly #reply: FastifyReply;
   readonly #calls: PoolCalls;
+  readonly #log: (error: Error) => void;
   #isDelayed = false;
   #isPassed = false;
 
-  constructor(reply: FastifyReply, calls: PoolCalls) {
+  constructor(reply: FastifyReply, calls: PoolCalls, log: (error: Error) => void) {
+    this.#log = log;
     this.#reply = reply;
     this.#calls = calls;
   }
@@ -38,15 +42,24 @@ export class LeavingAnswer {
     const reply = this.#reply;
     const [send, callNotFound] = [reply.send.bind(reply), reply.callNotFound.bind(reply)];
     let isFirst = true;
-    reply.send = (payload) => {
+    reply.send = unseen((payload?: unknown) => {
       this.#goesOn();
       const counts =
         isFirst && !isStreamed(payload) && (reply.statusCode >= 400 || payload instanceof Error || isDone());
       isFirst = false;
-      return counts ? this.#send(() => send(payload)) : send(payload);
-    };
+      try {
+        return counts ? this.#send(() => send(payload)) : send(payload);
+      } catch (error) {
+        if ((error as Partial<FastifyError> | null)?.code !== "FST_ERR_SEND_INSIDE_ONERR") throw error;
+        // Fastify would answer this error, too, and so end the process.
+        this.#log(new Error(SECOND_ANSWER));
+        return reply;
+      }
+    });
     const code = reply.code.bind(reply);
-    reply.code = reply.status = ((status: number) => (this.isSent && reply.sent ? reply : code(status))) as typeof code;
+    reply.code = reply.status = unseen((status: number) =>
+      this.isSent && reply.sent ? reply : code(status),
+    ) as typeof code;
     reply.callNotFound = () => this.#send(callNotFound);
   }
 

@@ -272,3 +272,10 @@ it("the host's log has the whole path of a request that mounted middleware has s
   await own.fastify.inject("/api/orders");
   expect(lines).toMatchObject([{ path: "/api/orders" }]);
 });
+
+it("a refusal keeps the headers that tell a client what to do", async () => {
+  const error = { statusCode: 429, headers: { "Retry-After": "7", "set-cookie": "of=another" } };
+  const own = await serving(async (app) => void app.get("/", () => Promise.reject(error)));
+  const { headers } = await own.fastify.inject("/");
+  expect([headers["retry-after"], headers["set-cookie"]]).toEqual(["7", undefined]);
+});

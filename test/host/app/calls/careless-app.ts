@@ -600,6 +600,16 @@ export default (async (app, { pool }) => {
     sessions.add(request);
     return await reply.redirect("/home");
   });
+  app.post("/no-status", (request, reply) => {
+    void pool.write(request, bad).catch(({ statusCode }: { statusCode: number }) => reply.code(statusCode).send());
+  });
+  app.post("/no-payload", (request, reply) => {
+    void pool.read(request, () => 1).then(() => reply.type("text/plain").send({}));
+  });
+  app.post("/during-on-error", { onError: async () => await nextTurn() }, async (_, reply) => {
+    void reply.send(new Error("none"));
+    return "ok";
+  });
   const failsMail = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
     events.emit("mail");
     return await onSend(request, reply, await nextTurn(payload));

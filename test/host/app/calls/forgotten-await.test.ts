@@ -620,6 +620,15 @@ it("a link that is refused without `return` logs nobody in", async () => {
   expect([headers.get("location"), headers.get("set-cookie")]).toEqual(["/login", null]);
 });
 
+it.each(["/no-status", "/no-payload", "/during-on-error"])(
+  "an answer that Fastify refuses ends no host: %s",
+  async (path) => {
+    expect(await post(path)).toBe("500");
+    await until(() => JSON.stringify(logged).includes("careless-app.ts:"));
+    expect(await names()).not.toEqual([]);
+  },
+);
+
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/full-disk").catch(() => undefined);
   if (host.exitCode === null) await once(host, "exit");
