@@ -1,5 +1,6 @@
 /** Provides the proxy's state as Prometheus metrics. Reads gauges on request, and counts failovers when they happen. */
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import { isSealedByCopy } from "../../shared/formats/revisions/pool-decisions.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import { strangersHere } from "../../shared/vault/members/member-states.ts";
@@ -89,7 +90,8 @@ function addGauges(registers: Registry[], status: () => ProxyStatus): void {
     },
   );
   gauge(registers, "hotspare_pool_exported", "1 while the pool is exported", ["pool"], (set) => {
-    for (const { id, exported } of status().pools) set({ pool: id }, exported === null ? 0 : 1);
+    for (const { id, exported } of status().pools)
+      set({ pool: id }, exported === null || isSealedByCopy(exported) ? 0 : 1);
   });
   gauge(registers, "hotspare_pool_alone", "1 while only one host may serve the pool", ["pool"], (set) => {
     for (const { id, alone } of status().pools) set({ pool: id }, alone === null ? 0 : 1);

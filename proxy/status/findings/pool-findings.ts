@@ -141,7 +141,7 @@ export function sealedByCopy({ pools }: JudgedView): readonly Finding[] {
   if (sealed.length === 0) return [];
   const cause = "hotspare vault copy has not ended, or the hosts still use the old vault";
   const cure =
-    "stop all hosts, run the same hotspare vault copy again until it succeeds, and start them with the configuration of the new vault";
+    "stop all nodes, run the same hotspare vault copy again until it succeeds, and start them with the configuration of the new vault";
   const line = lastingError(SUBJECT, `no host serves ${namesOf(sealed)}: ${cause}`, cure);
   const finish = step("Finish the copy.", `To do so, ${cure}.`, null);
   return [{ ...bad(`No host serves ${namesOf(sealed)}.`, `Either ${cause}.`, finish), lines: [line] }];

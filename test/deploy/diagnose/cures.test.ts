@@ -416,10 +416,10 @@ describe("the doctor's advice keeps the writes of two vaults", () => {
   });
 });
 
-describe("the doctor's advice brings a stored file back", () => {
+describe("the doctor's advice repairs a vault", () => {
   afterAll(() => nodes.end());
 
-  test("the vault has lost its content", async () => {
+  test("the vault has lost the content of a file", async () => {
     nodes = await Nodes.make({ hosts: 2, proxies: 1, onMembers: false });
     nodes.startAll();
     await nodes.served();
@@ -435,6 +435,28 @@ describe("the doctor's advice brings a stored file back", () => {
     cpSync(copy, files, ONLY_NEW);
     await contentAt("host-a");
     expect(await verify()).toMatchObject({ code: 0 });
+  });
+
+  test("hosts were started on a vault that was copied", async () => {
+    const stop = (): Promise<unknown> => Promise.all(nodes.ids.map((id) => nodes.signal(id, "SIGTERM")));
+    const [old, first] = [join(nodes.folder, "old.yaml"), readFileSync(nodes.config, "utf8")];
+    await stop();
+    writeFileSync(old, first);
+    writeFileSync(nodes.config, first.replace(/^vault: .*$/m, `vault: { directory: ${nodes.folder}/second }`));
+    await nodes.command("init", "--yes");
+    await nodes.command("vault", "copy", "--from", old);
+    const second = readFileSync(nodes.config, "utf8");
+    writeFileSync(nodes.config, first);
+    nodes.startAll();
+
+    const cure = "stop all nodes, run the same hotspare vault copy again";
+    await until(async () => (await errorsAt("host-a")).some(({ mend }) => mend.startsWith(cure)), PATIENTLY);
+    await stop();
+    writeFileSync(nodes.config, second);
+    await nodes.command("vault", "copy", "--from", old);
+    nodes.startAll();
+    await contentAt("host-a");
+    expect((await fetch(`${nodes.url()}/spaces/shop/files/cat.json`)).status).toBe(200);
   });
 });
 

@@ -7,7 +7,7 @@ import { UNDER_SYSTEMD, type JudgedView } from "../../../../proxy/status/finding
 import { OF_HOST } from "../../../../proxy/status/reported-fields.ts";
 import type { HostStatus, PoolStatus } from "../../../../proxy/status/status-view.ts";
 import { maintenanceAt, poolDecisions } from "../../../../shared/formats/revisions/decisions.ts";
-import { exportEntry } from "../../../../shared/formats/revisions/pool-decisions.ts";
+import { exportEntry, isSealedByCopy } from "../../../../shared/formats/revisions/pool-decisions.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import type { CertificateConcern } from "../../../../shared/wire/message-fields.ts";
 import { reportedPools, type DoctorFacts } from "./facts.ts";
@@ -58,9 +58,11 @@ export function doctorView(facts: DoctorFacts): JudgedView {
 function poolsOf(facts: DoctorFacts): readonly PoolStatus[] {
   const { config, status, decisions } = facts;
   const ids = new Set([...config.pools, ...status.pools].map(({ id }): string => id));
-  const served = [...ids].filter((id) => exportEntry(poolDecisions(decisions), id) === null);
+  const exportOf = (id: string): ReturnType<typeof exportEntry> => exportEntry(poolDecisions(decisions), id);
+  const served = [...ids].filter((id) => exportOf(id) === null || isSealedByCopy(exportOf(id)));
   return served.map((id) => ({
     ...(status.pools.find((pool) => pool.id === id) ?? { ...UNKNOWN_POOL, id }),
+    ...(exportOf(id) !== null && { state: "exported", exported: exportOf(id) }),
     jobs: reportedPools(facts).find(({ pool, jobs }) => pool === id && jobs !== undefined)?.jobs ?? null,
   }));
 }
