@@ -361,7 +361,8 @@ export class ProgramRunner implements PrimaryTask {
       await Promise.all([program.stop(), gate.close(new HotspareError("HS_NOT_APPLIED", {}))]);
       const shared = { ...this.#options, published: this.#published, isTaken };
       if (isLost && !isTaken()) isLost = !(await publishReplaced(folder, health, { ...shared, gate }));
-      const start = { startMark: hasAnswered ? null : mark, hasFailed };
+      const cause = await Promise.race([broken.promise, Promise.resolve("")]).catch(reasonOf);
+      const start = { startMark: hasAnswered ? null : mark, hasFailed, cause };
       if (!isTaken()) reportFolder(folder, { ...shared, health, deleted, isLost, ...start });
       folder.close();
       if (isInData && !isTaken()) this.#left.leave(epoch);

@@ -22,6 +22,8 @@ export interface FolderNews {
   readonly startMark: string | null;
   /** Whether it has ended by itself, now or at its last start. A handover may also end a start that goes well. */
   readonly hasFailed: boolean;
+  /** Why the host has ended the program; absent: it has not. */
+  readonly cause?: string | undefined;
   readonly log: Pick<Log, "warn">;
 }
 
@@ -60,11 +62,18 @@ function saveCompanions(folder: ProgramFolder, { published, health }: FolderNews
 }
 
 /** The pool cannot take a file that this host may not read, and takes none before the program has answered. */
-function saveUnseen(folder: ProgramFolder, { published, health, startMark, hasFailed, log }: FolderNews): void {
+function saveUnseen(
+  folder: ProgramFolder,
+  { published, health, startMark, hasFailed, cause = "", log }: FolderNews,
+): void {
   const { path, isPublished } = folder;
   const unseen = unseenFiles(folder);
-  const denied = unseen.find((name) => isDenied(join(path, name)));
-  if (denied !== undefined) return health.noticed(unreadableData(path, denied, published.save(path, unseen) ?? path));
+  const unpublished = unpublishedFiles(folder);
+  // `mv` and `install` let others read a file only when they have copied it, so the host may be able to by now.
+  const wasDenied = (file: string): boolean => cause.includes("EACCES") && cause.includes(`'${file}'`);
+  const denied = unpublished.find((name) => wasDenied(join(path, name)) || isDenied(join(path, name)));
+  if (denied !== undefined)
+    return health.noticed(unreadableData(path, denied, published.save(path, unpublished) ?? path));
   if (startMark === null) return;
   // The pool was about to take the whole folder. Only if it has no data yet does the next start leave that as it is.
   const names = isPublished ? unseen : published.version > 0 ? allFiles(path) : [];

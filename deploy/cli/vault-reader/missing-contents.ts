@@ -6,9 +6,11 @@ import { entryUsing } from "../../../host/app/files/content-table.ts";
 import { fileTables } from "../../../host/app/files/file-tables.ts";
 import { findMissingObjects } from "../../../host/app/files/missing-objects.ts";
 import { followHistory, type FollowOptions } from "../../../host/backup/follow-history.ts";
+import { partsAfter } from "../../../host/program/tables/program-parts.ts";
 import { openStore } from "../../../host/store/sqlite-store.ts";
 import type { Store } from "../../../host/store/store.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import type { Sha256 } from "../../../shared/ids.ts";
 import { contentName } from "../../../shared/vault/layout.ts";
 
 type Source = Omit<FollowOptions, "folder" | "goal">;
@@ -38,10 +40,13 @@ async function search(source: Source): Promise<ReadonlyMap<string, HotspareError
 async function missingIn(store: Store, { vault, pool }: Source): Promise<ReadonlyMap<string, HotspareError>> {
   if (!store.schema.includes(fileTables.id)) return new Map();
   const { missing } = await findMissingObjects({ pool, vault: () => vault, read: (run) => store.read(run) });
+  const ofServer = missing.length === 0 ? [] : store.read((db) => partsAfter(db, 0));
+  const fileOf = (sha256: Sha256): string | null =>
+    ofServer.find(({ content }) => content.sha256 === sha256)?.path ?? store.read((db) => entryUsing(db, sha256));
   return new Map(
     missing.map((object, index) => {
       const name = contentName(pool, object);
-      const file = index < NAMED ? store.read((db) => entryUsing(db, object.sha256)) : null;
+      const file = index < NAMED ? fileOf(object.sha256) : null;
       const reason = `it is missing${file === null ? "" : `, and belongs to the file ${JSON.stringify(file)}`}`;
       return [name, new HotspareError("HS_FILE_DAMAGED", { name, reason })];
     }),

@@ -43,9 +43,15 @@ function asUser(run: (root: string) => void): void {
 }
 
 test.each([
-  ["a host keeps such a file and its neighbours through later starts, and says where", 0o000, ["key.pem", "logo.png"]],
-  ["a host keeps nothing if it may read all files", 0o600, null],
-])("%s", (_, mode, expected) =>
+  [
+    "a host keeps such a file and its neighbours through later starts, and says where",
+    0o000,
+    ["key.pem", "logo.png"],
+    "nothing",
+  ],
+  ["a host keeps a file that it could not read a moment ago", 0o600, ["key.pem", "logo.png"], "key.pem"],
+  ["a host keeps nothing if it may read all files", 0o600, null, "nothing"],
+])("%s", (_, mode, expected, denied) =>
   asUser((root) => {
     const [data, own] = [join(root, "data"), join(root, "host")];
     mkdirSync(data);
@@ -70,6 +76,7 @@ test.each([
       isLost: false,
       startMark: null,
       hasFailed: true,
+      cause: `EACCES: permission denied, open '${join(data, denied)}'`,
       log: silentLog,
     });
     for (const text of ["first", "second"]) {
