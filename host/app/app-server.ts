@@ -41,7 +41,8 @@ import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld, withdrawSuccess } from "./calls/held-answer.ts";
 import { deferReady } from "./calls/defer-ready.ts";
-import { PoolCalls } from "./calls/pool-calls.ts";
+import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
+import { Registration } from "./calls/registration.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { noteRoutePlace } from "./calls/route-place.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
@@ -97,7 +98,12 @@ export class AppServer {
   static async create(options: AppServerOptions): Promise<AppServer> {
     const server = new AppServer(options);
     const slips = new SlipLog(options.log);
-    const background = new PoolCalls({ tell: (slip) => slips.failed(slip, null), isOver: () => true });
+    const registration = new Registration();
+    const tell = (slip: Slip): void => {
+      slips.failed(slip, null);
+      registration.hear(slip);
+    };
+    const background = new PoolCalls({ tell, isOver: () => true });
     const isOfUser = !OWN_APPS.has(options.app.name);
     background.forgives = isOfUser;
     const { clock, settings = standardAppSettings } = options;
@@ -125,14 +131,13 @@ export class AppServer {
     if (isOfUser) watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
-    let isLoading = true;
-    warnOfListening(server.fastify, options.log, () => isLoading);
+    warnOfListening(server.fastify, options.log, () => !registration.isOver);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
     const allowReady = deferReady(server.fastify);
     try {
       // Each host would end with the same failure of a timer, also of one that a plugin or `onReady` starts.
-      await background.enter(async () => {
+      const registering = background.enter(async () => {
         await server.fastify.register(async (app) => {
           await background.enter(() => options.app.register(app, { pool, settings, clock }));
         });
@@ -140,11 +145,11 @@ export class AppServer {
         answerUnknownRoutes(server.fastify);
         await server.fastify.ready();
       });
+      await (isOfUser ? registration.end(registering, clock) : registering);
     } catch (error) {
       throw appFailure(options.app.name, explainImport(error));
     }
     if (isOfUser) guardSocketListeners(contexts, watch);
-    isLoading = false;
     pool.open();
     allowReady();
     return server;

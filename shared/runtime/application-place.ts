@@ -50,9 +50,21 @@ export function libraryOf(error: unknown): string | null {
 /** Such an error may be Hotspare's, and then another host should serve. */
 const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
 
+/** Codes with which Hotspare refuses an argument or a call. */
+const OF_CALLER = /^(?:HS_(?:JOB|ID|WRITE|USAGE|REQUEST)|ERR_INVALID_ARG)/;
+
+/** File and line where the application has called a function of Hotspare in a wrong way; `null`: the error is of another kind. */
+function placeOfMisuse(error: object): string | null {
+  const isMisuse =
+    error instanceof TypeError ||
+    error instanceof RangeError ||
+    ("code" in error && OF_CALLER.test(String(error.code)));
+  return isMisuse ? foreignPlace(error) : null;
+}
+
 /** Errors of `fetch`, of streams and of libraries name no file of the application. */
 export function isOfApplication(error: unknown): boolean {
-  if (!(error instanceof Error) || placeInApplication(error) !== null) return true;
+  if (!(error instanceof Error) || (placeInApplication(error) ?? placeOfMisuse(error)) !== null) return true;
   return !placesOf(error).some(isOwn) && !OF_HOST.test(String((error as NodeJS.ErrnoException).code));
 }
 
@@ -60,7 +72,8 @@ export function isOfApplication(error: unknown): boolean {
 export function placeOfCrash(error: unknown): string | null {
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   if (code === "ERR_SQLITE_ERROR" || code === "HS_WRITE_MISUSE") return nearestPlace(error);
-  if (code.startsWith("HS_")) return null;
+  const misuse = error instanceof Error && ORIGIN in error ? placeOfMisuse(error) : null;
+  if (misuse !== null || code.startsWith("HS_")) return misuse;
   // Hotspare throws only objects.
   if (typeof error !== "object" || error === null) return UNTOLD;
   return placeInApplication(error) ?? (ORIGIN in error && !placesOf(error).some(isOwn) ? String(error[ORIGIN]) : null);

@@ -9,6 +9,7 @@ import type { App } from "../../../host/app/app.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
+import { HandClock } from "../replica/hand-clock.ts";
 import { FakePoolAccess } from "./http/fake-pool-access.ts";
 
 let failed: unknown = null;
@@ -278,4 +279,13 @@ it("a refusal keeps the headers that tell a client what to do", async () => {
   const own = await serving(async (app) => void app.get("/", () => Promise.reject(error)));
   const { headers } = await own.fastify.inject("/");
   expect([headers["retry-after"], headers["set-cookie"]]).toEqual(["7", undefined]);
+});
+
+it("an application whose registration never ends does not load", async () => {
+  const [clock, late] = [new HandClock(), Promise.withResolvers<void>()];
+  const app = { name: "test", register: () => late.promise, schema: [] };
+  const loading = AppServer.create({ access: new FakePoolAccess(), app, clock, log }).catch(String);
+  await clock.pass(30_000);
+  expect(await loading).toContain("Is an `await` missing before a function that calls app.register?");
+  late.resolve();
 });

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { runJobs } from "../../../host/app/jobs/run-jobs.ts";
 import { checkApp, loadApp, loadInTime } from "../../../host/runtime/load-app.ts";
 import { root } from "../../source-code.ts";
@@ -30,6 +30,13 @@ async function loadInNode(paths: readonly string[]): Promise<unknown> {
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
   expect(stderr).not.toContain("MODULE_TYPELESS_PACKAGE_JSON");
   return JSON.parse(stdout);
+}
+
+function standalone(app: string): Promise<unknown> {
+  const words = ["host", "--standalone", "--app", app, "--data", join(folder, "data"), "--listen", "127.0.0.1:0"];
+  const ended = promisify(execFile)(process.execPath, [join(root, "deploy/cli/main.ts"), ...words]);
+  onTestFinished(() => void ended.child.kill("SIGKILL"));
+  return ended;
 }
 
 describe("loading an application", () => {
@@ -62,9 +69,18 @@ describe("loading an application", () => {
   it("names a file with a syntax error that the application imports as it registers", async () => {
     const route = file("route.mjs", "// orders\nexport default (app) => app.get('/', () => 1;\n");
     const app = file("app.mjs", 'export default async (app) => void (await app.register(import("./route.mjs")));');
-    const words = ["host", "--standalone", "--app", app, "--data", join(folder, "data"), "--listen", "127.0.0.1:0"];
-    const ended = promisify(execFile)(process.execPath, [join(root, "deploy/cli/main.ts"), ...words]);
-    await expect(ended).rejects.toMatchObject({ stderr: expect.stringContaining(`${route}:2`) });
+    await expect(standalone(app)).rejects.toMatchObject({ stderr: expect.stringContaining(`${route}:2`) });
+  });
+
+  it.each([
+    ["throws", 'throw new Error("no secret")'],
+    ["comes too late", 'await app.ready(); app.addHook("onRequest", async () => {})'],
+  ])("serves no application whose set-up without await %s", async (_, body) => {
+    const app = file(
+      "app.mjs",
+      `async function setUp(app) { ${body} }\nexport default async (app) => void setUp(app);`,
+    );
+    await expect(standalone(app)).rejects.toMatchObject({ stderr: expect.stringContaining(`${app}:1`) });
   });
 
   it("says where an application belongs that does not find Hotspare", async () => {

@@ -8,6 +8,7 @@ import { PassThrough, Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
+import { addJob } from "../../../../host/api/public.ts";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
 export const schema: SchemaEntry[] = [
@@ -609,6 +610,9 @@ export default (async (app, { pool }) => {
   app.post("/during-on-error", { onError: async () => await nextTurn() }, async (_, reply) => {
     void reply.send(new Error("none"));
     return "ok";
+  });
+  app.post("/no-job", (request, reply) => {
+    void pool.read(request, () => 1).then(() => reply.send(Reflect.apply(addJob, null, ["mail", {}])));
   });
   const failsMail = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
     events.emit("mail");

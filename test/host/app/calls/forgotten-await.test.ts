@@ -620,8 +620,8 @@ it("a link that is refused without `return` logs nobody in", async () => {
   expect([headers.get("location"), headers.get("set-cookie")]).toEqual(["/login", null]);
 });
 
-it.each(["/no-status", "/no-payload", "/during-on-error"])(
-  "an answer that Fastify refuses ends no host: %s",
+it.each(["/no-status", "/no-payload", "/during-on-error", "/no-job"])(
+  "a call that Fastify or Hotspare refuses ends no host: %s",
   async (path) => {
     expect(await post(path)).toBe("500");
     await until(() => JSON.stringify(logged).includes("careless-app.ts:"));

@@ -1,0 +1,43 @@
+/**
+ * Watches the registration of an application. A set-up function without `await` may fail, come too late, or make Fastify wait
+ * for ever. The host must not forgive that: it would serve routes without their hooks, such as the one for logins.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { Clock } from "../../../shared/clock.ts";
+import { withTimeout } from "../../../shared/deadline.ts";
+import { OWN_CODE, type Slip } from "./pool-calls.ts";
+
+const LIMIT_MS = 30_000;
+const ENDLESS = `its plugins did not register within ${LIMIT_MS / 1000} s. Is an \`await\` missing before a function that calls app.register?`;
+/** Fastify's refusals of routes, hooks and plugins after its start. */
+const TOO_LATE = /_(?:INSTANCE_ALREADY_(?:LISTENING|STARTED)|DEC_AFTER_START|ROOT_PLG_BOOTED)$/;
+
+export class Registration {
+  #isOver = false;
+  #failure: Slip["failure"] = null;
+
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
+  /** Call it for each failure outside of requests that nobody handles. @throws that of a late set-up, which ends the process */
+  hear({ call, failure }: Slip): void {
+    if (call !== OWN_CODE || failure === null) return;
+    if (!this.#isOver) this.#failure ??= failure;
+    else if (TOO_LATE.test(String((failure.error as NodeJS.ErrnoException | null)?.code))) throw failure.error;
+  }
+
+  /** @throws what `registering` or a function without `await` has thrown; an error after the time limit */
+  async end(registering: Promise<void>, clock: Clock): Promise<void> {
+    const hasEnded = await withTimeout(
+      registering.then(() => true),
+      false,
+      { clock, timeoutMs: LIMIT_MS },
+    );
+    // Node.js says in the next turn which failures nobody handles.
+    await nextTurn();
+    this.#isOver = true;
+    if (this.#failure !== null) throw this.#failure.error;
+    if (!hasEnded) throw new Error(ENDLESS);
+  }
+}
