@@ -285,7 +285,8 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     // A handler that uses a promise in place of its result throws a TypeError, or refuses the request.
     if (scope !== null && (error instanceof TypeError || (error.statusCode ?? 500) < 500))
       slips.unused(scope.calls.unawaited, request);
-    done();
+    if (scope === null) done();
+    else scope.answer.passError(done);
   });
   // Also records errors of files and of calls without a scope: a proxy must learn that it may send the request
   // elsewhere.

@@ -50,6 +50,9 @@ export function libraryOf(error: unknown): string | null {
 /** Such an error may be Hotspare's, and then another host should serve. */
 const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
 
+/** Only an application or its client causes these, also if the stack does not show it, as in `then(pool.files.read)`. */
+const OF_INPUT = /^HS_(?:WRITE_MISUSE|JOB_INVALID|BODY_|MEDIA_TYPE)/;
+
 /** Codes with which Hotspare refuses an argument or a call. */
 const OF_CALLER = /^(?:HS_(?:JOB|ID|WRITE|USAGE|REQUEST)|ERR_INVALID_ARG)/;
 
@@ -65,7 +68,8 @@ function placeOfMisuse(error: object): string | null {
 /** Errors of `fetch`, of streams and of libraries name no file of the application. */
 export function isOfApplication(error: unknown): boolean {
   if (!(error instanceof Error) || (placeInApplication(error) ?? placeOfMisuse(error)) !== null) return true;
-  return !placesOf(error).some(isOwn) && !OF_HOST.test(String((error as NodeJS.ErrnoException).code));
+  const code = String((error as NodeJS.ErrnoException).code);
+  return OF_INPUT.test(code) || (!placesOf(error).some(isOwn) && !OF_HOST.test(code));
 }
 
 /** Like `placeInApplication`, for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */

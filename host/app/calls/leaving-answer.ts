@@ -10,6 +10,7 @@ import { withholdCookies } from "./held-answer.ts";
 import { PoolCalls } from "./pool-calls.ts";
 
 const inHooks = new AsyncLocalStorage<LeavingAnswer>();
+const inErrorHooks = new AsyncLocalStorage<LeavingAnswer>();
 const SECOND_ANSWER = "a second answer came while an onError hook ran. Is a `return` missing before reply.send?";
 
 export class LeavingAnswer {
@@ -50,9 +51,11 @@ export class LeavingAnswer {
       try {
         return counts ? this.#send(() => send(payload)) : send(payload);
       } catch (error) {
-        if ((error as Partial<FastifyError> | null)?.code !== "FST_ERR_SEND_INSIDE_ONERR") throw error;
+        const isRefused = (error as Partial<FastifyError> | null)?.code === "FST_ERR_SEND_INSIDE_ONERR";
+        // A hook that answers ends only by this error.
+        if (!isRefused || inErrorHooks.getStore() === this) throw error;
         // Fastify would answer this error, too, and so end the process.
-        this.#log(new Error(SECOND_ANSWER));
+        if (payload !== undefined && !reply.raw.destroyed) this.#log(new Error(SECOND_ANSWER));
         return reply;
       }
     });
@@ -68,6 +71,11 @@ export class LeavingAnswer {
     if (!this.#calls.forgives || isStreamed(payload)) return runHooks();
     this.#isPassed = true;
     this.#send(runHooks);
+  }
+
+  /** Gives an error to the `onError` hooks of the application. */
+  passError(runHooks: () => void): void {
+    inErrorHooks.run(this, runHooks);
   }
 
   /** Call it before each write of the request. */

@@ -5,7 +5,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Clock } from "../../../shared/clock.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
-import { OWN_CODE, type Slip } from "./pool-calls.ts";
+import type { Slip } from "./pool-calls.ts";
 
 const LIMIT_MS = 30_000;
 const ENDLESS = `its plugins did not register within ${LIMIT_MS / 1000} s. Is an \`await\` missing before a function that calls app.register?`;
@@ -21,8 +21,9 @@ export class Registration {
   }
 
   /** Call it for each failure outside of requests that nobody handles. @throws that of a late set-up, which ends the process */
-  hear({ call, failure }: Slip): void {
-    if (call !== OWN_CODE || failure === null) return;
+  hear({ isAwaited, failure }: Slip): void {
+    // No set-up follows a call of the pool that nobody awaits.
+    if (isAwaited !== true || failure === null) return;
     if (!this.#isOver) this.#failure ??= failure;
     else if (TOO_LATE.test(String((failure.error as NodeJS.ErrnoException | null)?.code))) throw failure.error;
   }

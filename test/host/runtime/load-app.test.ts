@@ -74,11 +74,12 @@ describe("loading an application", () => {
 
   it.each([
     ["throws", 'throw new Error("no secret")'],
+    ["reads the pool", 'await pool.read("local", () => 1)'],
     ["comes too late", 'await app.ready(); app.addHook("onRequest", async () => {})'],
   ])("serves no application whose set-up without await %s", async (_, body) => {
     const app = file(
       "app.mjs",
-      `async function setUp(app) { ${body} }\nexport default async (app) => void setUp(app);`,
+      `async function setUp(app, { pool }) { ${body} }\nexport default async (app, parts) => void setUp(app, parts);`,
     );
     await expect(standalone(app)).rejects.toMatchObject({ stderr: expect.stringContaining(`${app}:1`) });
   });

@@ -8,7 +8,7 @@ import { PassThrough, Readable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
-import { addJob } from "../../../../host/api/public.ts";
+import { addJob, checkedJsonText } from "../../../../host/api/public.ts";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
 
 export const schema: SchemaEntry[] = [
@@ -613,6 +613,12 @@ export default (async (app, { pool }) => {
   });
   app.post("/no-job", (request, reply) => {
     void pool.read(request, () => 1).then(() => reply.send(Reflect.apply(addJob, null, ["mail", {}])));
+  });
+  app.post("/answers-on-error", { onError: async (_, reply) => await reply.send("no") }, async () => {
+    throw new Error("none");
+  });
+  app.post("/no-json", (request, reply) => {
+    void pool.read(request, () => 1).then(() => reply.send(checkedJsonText(request, Buffer.from("{"))));
   });
   const failsMail = async (request: FastifyRequest, reply: FastifyReply, payload: unknown): Promise<unknown> => {
     events.emit("mail");

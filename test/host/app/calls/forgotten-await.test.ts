@@ -620,7 +620,7 @@ it("a link that is refused without `return` logs nobody in", async () => {
   expect([headers.get("location"), headers.get("set-cookie")]).toEqual(["/login", null]);
 });
 
-it.each(["/no-status", "/no-payload", "/during-on-error", "/no-job"])(
+it.each(["/no-status", "/no-payload", "/during-on-error", "/answers-on-error", "/no-job"])(
   "a call that Fastify or Hotspare refuses ends no host: %s",
   async (path) => {
     expect(await post(path)).toBe("500");
@@ -628,6 +628,10 @@ it.each(["/no-status", "/no-payload", "/during-on-error", "/no-job"])(
     expect(await names()).not.toEqual([]);
   },
 );
+
+it("a wrong body that a `then` checks ends no host", async () => {
+  expect(await post("/no-json")).toBe("400");
+});
 
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/full-disk").catch(() => undefined);
