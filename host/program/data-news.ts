@@ -83,7 +83,7 @@ export const undoneData = (data: string): string =>
 
 /** @param kept where the file is now, with those that came with it. */
 export const unreadableData = (data: string, name: string, kept: string): string =>
-  `somebody has put ${name} into ${data}, but this host may not read it. It has moved that file to ${kept}, with those that came at the same time. Run \`chown -R --reference=${data} ${kept}\`, and then move them back`;
+  `somebody has put ${name} into ${data}, but this host may not read it. It has moved that file to ${kept}, with those that came at the same time. Run \`chown -R --reference=${data} ${kept}\`, and then move them back, on the machine that serves the pool by then`;
 
 /** Files that have changed at the moment in which somebody disturbed a database. */
 export function companionData(data: string, names: readonly string[], kept: string): string {
