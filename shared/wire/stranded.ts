@@ -23,6 +23,9 @@ export const LostFiles = Type.Object({ count: Count, first: Text });
 export type LostFiles = Static<typeof LostFiles>;
 export const LOST_FILES = "stored files are missing or damaged in the vault";
 
+/** In the alarm of a standby, before the error of the vault. */
+export const UNREADABLE = "it cannot read this record";
+
 /** Whether an alarm says that the vault is older than the data of its host. */
 export const isBehind = (alarm: string | null): boolean => /^(?:[^:]+: )?HS_VAULT_BEHIND/.test(alarm ?? "");
 

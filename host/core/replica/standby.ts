@@ -6,6 +6,7 @@ import { nextMomentMs } from "../../../shared/runtime/next-moment.ts";
 import { slotAfter } from "../../../shared/formats/journal/head.ts";
 import { slot, type Slot } from "../../../shared/position.ts";
 import { releaseSuccessorOf, type ReleaseSuccessor } from "../../../shared/formats/journal/release-successor.ts";
+import { UNREADABLE } from "../../../shared/wire/stranded.ts";
 import { MAX_INVALID_READS } from "./publish-record.ts";
 import type {
   Activity,
@@ -37,7 +38,7 @@ const RETRY_MS = 100;
 /** After so many looks without news a standby looks less often: far below the lag at which it counts as lagging. */
 const QUIET_LISTINGS = 20;
 const QUIET_INTERVAL_MS = 500;
-/** A host that could not list the vault for this long raises an alarm. */
+/** A host that could not list the vault, or read its next record, for this long raises an alarm. */
 const UNLISTED_MS = 5000;
 
 type Standby = ReplicaState["phase"] & { readonly type: "standby" };
@@ -145,6 +146,17 @@ function onListingFailed(state: ReplicaState, reason: string, now: number): Repl
   return pause({ ...state, alarm: { code: "HS_VAULT_IO", slot: slotAfter(state.applied), reason } }, now + RETRY_MS, 0);
 }
 
+/** The host may lack a key or a permission. Without an alarm it would count as one that only lags, and could take over. */
+function onUnreadable(state: ReplicaState, reason: string, now: number): ReplicaStep {
+  const at = slotAfter(state.applied);
+  const unreadable = state.unreadable?.slot === at ? state.unreadable : { slot: at, sinceMs: now };
+  const lasts = state.alarm === null && now - unreadable.sinceMs >= UNLISTED_MS;
+  const alarm: Alarm | null = lasts
+    ? { code: "HS_VAULT_IO", slot: at, reason: `${UNREADABLE}: ${reason}` }
+    : state.alarm;
+  return pause({ ...state, unreadable, alarm }, now + RETRY_MS, 0);
+}
+
 /** Restores a checkpoint at or beyond the record that this host cannot pass, as soon as current is one. */
 function onStuck(state: ReplicaState, failedSlot: Slot, { checkpoints }: JournalListing, now: number): ReplicaStep {
   const { alarm } = state;
@@ -167,8 +179,9 @@ function onVerified(
   switch (stop.type) {
     case "end":
     case "gone":
-    case "unreadable":
       return pause(state, now + RETRY_MS, 0);
+    case "unreadable":
+      return onUnreadable(state, stop.reason, now);
     case "unproven-fence":
       return read(state, found, slotAfter(state.applied), slot(slotAfter(state.applied) + 1), tries);
     case "unlisted-fence":

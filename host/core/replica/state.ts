@@ -59,6 +59,8 @@ export interface ReplicaState {
   readonly seenFence: Sha256 | null;
   /** Slot at which applying failed once. A second failure there means that no host can pass that record. */
   readonly failedSlot: Slot | null;
+  /** The last record that this standby could not read, and since when; absent: none. */
+  readonly unreadable?: { readonly slot: Slot; readonly sinceMs: number };
   /** Why this host cannot take over, for example because its application lacks schema entries; `null`: it can. */
   readonly unfit: string | null;
   readonly alarm: Alarm | null;

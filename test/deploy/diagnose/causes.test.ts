@@ -68,6 +68,16 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^give all folders of \/vault to the user of the hosts/,
   ],
   [
+    "this machine lacks a key of the vault",
+    {
+      hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: no such key" }, unwritten),
+      status: statusWith("waiting"),
+      vault: { ...away, code: "HS_VAULT_KEY", reason: "no such key" },
+    },
+    /^no such key$/,
+    /^give this machine a key file/,
+  ],
+  [
     "a bucket refuses the key",
     {
       hosts: hostsWith({ alarm: "HS_VAULT_IO: slot 1: ENOENT" }, unwritten),

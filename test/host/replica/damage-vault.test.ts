@@ -1,4 +1,4 @@
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { silentLog } from "../../../shared/log.ts";
@@ -166,4 +166,22 @@ describe("after the vault was rolled back to an older copy,", () => {
     expect(await cluster.promote(again)).toMatchObject({ outcome: "refused" });
     expect(journal().at(-1)).toBe(recordFile(last).split("/").at(-1));
   });
+});
+
+test("a standby that cannot read its next record raises an alarm, until it can", async () => {
+  const a = await primary();
+  await a.write(add("x"));
+  const [file, away] = [
+    join(cluster.vaultFolder, recordName(POOL, slot(a.report(0).slot))),
+    join(cluster.folder, "record"),
+  ];
+  await a.write(add("x"));
+  renameSync(file, away);
+  // Not even root can read a link to itself.
+  symlinkSync(file, file);
+  const b = await cluster.start("host-b");
+  await until(() => b.report(0).alarm !== null);
+  expect(b.report(0).alarm).toMatch(/^HS_VAULT_IO: .*it cannot read this record/);
+  renameSync(away, file);
+  await until(() => b.report(0).alarm === null && b.lsn === a.lsn);
 });

@@ -18,7 +18,7 @@ import {
   vaultProblemOf,
 } from "../../../../shared/wire/eligibility.ts";
 import { UNUSABLE_FOLDER } from "../../../../shared/wire/program-report.ts";
-import { isBehind, stuckAtOf } from "../../../../shared/wire/stranded.ts";
+import { isBehind, stuckAtOf, UNREADABLE } from "../../../../shared/wire/stranded.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 import { vaultCure } from "./vault-findings.ts";
 import {
@@ -212,18 +212,26 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
       links,
     );
   const primary = reportedPools(facts).find((one) => one.pool === pool && one.serving);
-  const isStuck = stuckAtOf({ alarm }) !== null;
-  const mend = isStuck
-    ? "it restores from the primary's next checkpoint. If there is no primary, start the host that was primary last. Otherwise run hotspare failover --dry-run to see what is left"
-    : alarm.startsWith("HS_DATA_UNSUITABLE")
-      ? `do on the machine of ${host} what the message says; the host then goes on by itself`
-      : alarm.startsWith("HS_RECORD_MISSING") && primary !== undefined
-        ? `do not stop ${primary.host}, which has every write. Run hotspare checkpoint --pool ${pool} now`
-        : alarm.startsWith("HS_VAULT_FORMAT")
-          ? `install the newest program on the machine of ${host}, and restart that host`
-          : "see docs/errors.md for the code, and the host's log";
+  const mend = alarmCure(alarm, { pool, host, primary: primary?.host ?? null });
   const follows = isBehind(alarm) ? [[trouble.behind(pool)]] : links.follows;
   return passingError(SUBJECT, `pool ${pool}: ${host} has stopped: ${alarm}`, mend, { ...links, follows });
+}
+
+function alarmCure(
+  alarm: string,
+  { pool, host, primary }: { readonly pool: string; readonly host: string; readonly primary: string | null },
+): string {
+  if (stuckAtOf({ alarm }) !== null)
+    return "it restores from the primary's next checkpoint. If there is no primary, start the host that was primary last. Otherwise run hotspare failover --dry-run to see what is left";
+  if (alarm.startsWith("HS_DATA_UNSUITABLE"))
+    return `do on the machine of ${host} what the message says; the host then goes on by itself`;
+  if (alarm.startsWith("HS_RECORD_MISSING") && primary !== null)
+    return `do not stop ${primary}, which has every write. Run hotspare checkpoint --pool ${pool} now`;
+  if (alarm.startsWith("HS_VAULT_FORMAT"))
+    return `install the newest program on the machine of ${host}, and restart that host`;
+  if (alarm.includes(UNREADABLE))
+    return "give each of these hosts what the message names, such as a key of the vault or access to a file; it then goes on by itself. Until then keep the primary running";
+  return "see docs/errors.md for the code, and the host's log";
 }
 
 /** Before the reason for which a host could not open the pool. The pause differs between hosts. */

@@ -128,6 +128,10 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
     );
   if (code === "HS_VAULT_FOREIGN" || code === "HS_VAULT_FORMAT")
     return lasting("mount the right share there; never change vault.id to avoid this error");
+  if (code === "HS_VAULT_KEY")
+    return lasting(
+      "give this machine a key file with all keys of the vault, old and new; see docs/errors.md, HS_VAULT_KEY",
+    );
   const needed = config.hosts.some(({ id }) => own.has(id));
   if (code === "HS_VAULT_IO") {
     const cure = `${vaultCure(facts, "bring the server of the share and the network to it back")}. ${needed ? "Hosts go on by themselves then" : ""}`;
