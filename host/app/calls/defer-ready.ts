@@ -9,11 +9,11 @@ export function deferReady(fastify: FastifyInstance): () => void {
   const loaded = Promise.withResolvers<void>();
   // Each context has a function of its own.
   fastify.addHook("onRegister", (context) => {
-    const ready = context.ready.bind(context);
-    const deferred = (listener?: (error: Error | null) => void): unknown =>
+    // Fastify would drop the failure of a listener that comes after its start.
+    const deferred = (listener?: (error: undefined, done: () => void) => unknown): unknown =>
       listener === undefined
         ? loaded.promise.then(() => context)
-        : void loaded.promise.then(() => void ready(listener));
+        : void loaded.promise.then(() => listener(undefined, () => undefined));
     context.ready = deferred as FastifyInstance["ready"];
   });
   return loaded.resolve;

@@ -75,6 +75,7 @@ describe("loading an application", () => {
   it.each([
     ["throws", 'throw new Error("no secret")'],
     ["reads the pool", 'await pool.read("local", () => 1)'],
+    ["adds a hook when it is ready", 'app.ready(async () => void app.addHook("onRequest", async () => {}))'],
     ["comes too late", 'await app.ready(); app.addHook("onRequest", async () => {})'],
   ])("serves no application whose set-up without await %s", async (_, body) => {
     const app = file(
