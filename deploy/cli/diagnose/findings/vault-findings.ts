@@ -130,7 +130,7 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
     return lasting("mount the right share there; never change vault.id to avoid this error");
   if (code === "HS_VAULT_KEY")
     return lasting(
-      "give this machine a key file with all keys of the vault, old and new; see docs/errors.md, HS_VAULT_KEY",
+      "give this machine a key file with all keys of the vault, old and new, which the user of the hosts may read; see docs/errors.md, HS_VAULT_KEY",
     );
   const needed = config.hosts.some(({ id }) => own.has(id));
   if (code === "HS_VAULT_IO") {
