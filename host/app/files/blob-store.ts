@@ -1,6 +1,6 @@
 /**
  * The file vault of a pool. It holds objects of up to 8 MiB, each under its SHA-256 and the term that made it. A read
- * compares an object with its SHA-256 before it returns the last bytes.
+ * compares an object with its SHA-256 before it returns any byte: a client keeps what it has got, and asks only for the rest.
  */
 import { createHash } from "node:crypto";
 import { sleep, type Clock } from "../../../shared/clock.ts";
@@ -37,11 +37,14 @@ export interface BlobStoreOptions {
  */
 const CHUNK_BYTES = 128 * 1024;
 const MAX_CHUNK_BYTES = 1024 * 1024;
+/** Readers keep so much in memory until it is compared and sent. Further ones read their object twice. */
+const MAX_HELD_BYTES = 16 * 1024 * 1024;
 /** Delays between attempts to read an object. Objects that the state names exist, but a share may not show them yet. */
 const RETRY_DELAYS_MS = [50, 250, 1000, 3000] as const;
 
 export class BlobStore {
   readonly #options: BlobStoreOptions;
+  #heldBytes = 0;
 
   constructor(options: BlobStoreOptions) {
     this.#options = options;
@@ -82,8 +85,20 @@ export class BlobStore {
    * Returns the bytes of `range`. It reads the whole object, because only that can be compared. @throws {HotspareError}
    * HS_FILE_DAMAGED, HS_VAULT_IO
    */
-  read(object: SizedObject, range: ByteRange): AsyncGenerator<Buffer, void, void> {
-    return this.#verified(object, range, RETRY_DELAYS_MS);
+  async *read(object: SizedObject, range: ByteRange): AsyncGenerator<Buffer, void, void> {
+    const chunks = this.#verified(object, range, RETRY_DELAYS_MS);
+    if (object.bytes > CHUNK_BYTES && this.#heldBytes + object.bytes > MAX_HELD_BYTES) {
+      for await (const _ of this.#verified(object, { start: 0, end: 0 }, RETRY_DELAYS_MS));
+      return yield* chunks;
+    }
+    this.#heldBytes += object.bytes;
+    try {
+      const held: Buffer[] = [];
+      for await (const chunk of chunks) held.push(chunk);
+      yield* held;
+    } finally {
+      this.#heldBytes -= object.bytes;
+    }
   }
 
   /** @throws {HotspareError} HS_VAULT_IO */

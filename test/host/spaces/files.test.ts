@@ -4,6 +4,7 @@ import { request as httpRequest, type IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { PART_BYTES } from "../../../host/app/files/split-stream.ts";
 import { loadApp } from "../../../host/runtime/load-app.ts";
 import { startStandaloneApp, type StandaloneApp } from "../app/http/standalone-app.ts";
 
@@ -156,11 +157,15 @@ describe("a file", () => {
   });
 
   it("breaks off when it is damaged in the vault, and never looks complete", async () => {
-    const body = randomBytes(200_000);
+    const body = randomBytes(3 * PART_BYTES);
     await put("a", body);
     const damage = (): void => app.vault.once("get", { type: "flipped bit", bit: 3 });
     damage();
-    await expect(get("a")).rejects.toThrow(/aborted|hang up/);
+    expect(codeOf(await get("a"))).toEqual([500, "HS_FILE_DAMAGED"]);
+    // The host reads a later part only when the client has taken the earlier ones.
+    const begun = await fetch(`${url}/spaces/s/files/a`);
+    damage();
+    await expect(begun.arrayBuffer()).rejects.toThrow("terminated");
     await put("small", "x");
     damage();
     expect(codeOf(await get("small"))).toEqual([500, "HS_FILE_DAMAGED"]);

@@ -95,6 +95,15 @@ describe("a damaged content of a file", () => {
     expect(Buffer.concat(given).length).toBeLessThan(entry.bytes);
   });
 
+  test.for([0, 3])("gives no byte to a client that might resume, beside %i slow downloads", async (others) => {
+    const entry = await pool.store("a", LARGE.subarray(0, PART_BYTES));
+    const first = (): Promise<unknown> => pool.files.read(entry).next();
+    for (let count = 0; count < others; count += 1) await first();
+    damage();
+    await expect(first()).rejects.toMatchObject({ code: "HS_FILE_DAMAGED" });
+    expect((await pool.bytesOf("a"))?.equals(LARGE.subarray(0, PART_BYTES))).toBe(true);
+  });
+
   test("is repaired for all its files when any client sends the same bytes again", async () => {
     await pool.store("a", text("precious"));
     const [damaged] = await pool.objects();
