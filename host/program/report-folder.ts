@@ -68,7 +68,8 @@ function saveUnseen(
 ): void {
   const { path, isPublished } = folder;
   const unseen = unseenFiles(folder);
-  const unpublished = unpublishedFiles(folder);
+  // Before the first record all files are unpublished, and the pool must not begin without them.
+  const unpublished = isPublished ? unpublishedFiles(folder) : unseen;
   // `mv` and `install` let others read a file only when they have copied it, so the host may be able to by now.
   const wasDenied = (file: string): boolean => cause.includes("EACCES") && cause.includes(`'${file}'`);
   const denied = unpublished.find((name) => wasDenied(join(path, name)) || isDenied(join(path, name)));

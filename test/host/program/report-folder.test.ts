@@ -176,3 +176,17 @@ test.each([
     expect(health.notice?.text).toMatch(/club\.db.*The pool has not taken new\.jpg.*run `cp -a .*before\/\. /);
   }),
 );
+
+test("a host leaves the first data of a pool in place when an unreadable file joins it", () =>
+  asUser((root) => {
+    const data = join(root, "data");
+    mkdirSync(data);
+    writeFileSync(join(data, "upload.png"), "only here");
+    const folder = new ProgramFolder(data, false);
+    writeFileSync(join(data, "key.pem"), "key", { mode: 0o000 });
+    const published = new PublishedFolder(join(root, "host"), { files: NO_LARGE_FILES, folders: [] });
+    const health = { noticed: () => undefined, putsBack: () => undefined, alsoNoticed: () => undefined };
+    const news = { access: { id: parsePoolId("main") }, published, health, deleted: new DeletedFiles(systemClock) };
+    reportFolder(folder, { ...news, isLost: false, startMark: null, hasFailed: true, log: silentLog });
+    expect(readdirSync(data)).toEqual(["upload.png"]);
+  }));
