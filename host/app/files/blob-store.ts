@@ -3,6 +3,7 @@
  * compares an object with its SHA-256 before it returns any byte: a client keeps what it has got, and asks only for the rest.
  */
 import { createHash } from "node:crypto";
+import { crc32 } from "node:zlib";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
@@ -86,15 +87,12 @@ export class BlobStore {
    * HS_FILE_DAMAGED, HS_VAULT_IO
    */
   async *read(object: SizedObject, range: ByteRange): AsyncGenerator<Buffer, void, void> {
-    const chunks = this.#verified(object, range, RETRY_DELAYS_MS);
-    if (object.bytes > CHUNK_BYTES && this.#heldBytes + object.bytes > MAX_HELD_BYTES) {
-      for await (const _ of this.#verified(object, { start: 0, end: 0 }, RETRY_DELAYS_MS));
-      return yield* chunks;
-    }
+    const chunks = (): AsyncIterable<Buffer> => this.#verified(object, range, RETRY_DELAYS_MS);
+    if (object.bytes > CHUNK_BYTES && this.#heldBytes + object.bytes > MAX_HELD_BYTES) return yield* readTwice(chunks);
     this.#heldBytes += object.bytes;
     try {
       const held: Buffer[] = [];
-      for await (const chunk of chunks) held.push(chunk);
+      for await (const chunk of chunks()) held.push(chunk);
       yield* held;
     } finally {
       this.#heldBytes -= object.bytes;
@@ -168,4 +166,16 @@ export class BlobStore {
   #damaged(object: ContentObject, reason: string): HotspareError {
     return new HotspareError("HS_FILE_DAMAGED", { name: contentName(this.#options.pool, object), reason });
   }
+}
+
+/** Yields chunks that equal those of a first read. From one that differs, the rest waits until `chunks` has compared the whole. */
+async function* readTwice(chunks: () => AsyncIterable<Buffer>): AsyncGenerator<Buffer, void, void> {
+  const checksums: number[] = [];
+  for await (const chunk of chunks()) checksums.push(crc32(chunk));
+  const held: Buffer[] = [];
+  for await (const chunk of chunks()) {
+    if (held.length === 0 && crc32(chunk) === checksums.shift()) yield chunk;
+    else held.push(chunk);
+  }
+  yield* held;
 }

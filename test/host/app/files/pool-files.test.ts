@@ -104,6 +104,18 @@ describe("a damaged content of a file", () => {
     expect((await pool.bytesOf("a"))?.equals(LARGE.subarray(0, PART_BYTES))).toBe(true);
   });
 
+  test("gives no byte that went wrong between two reads of its part", async () => {
+    const entry = await pool.store("a", LARGE.subarray(0, PART_BYTES));
+    for (let count = 0; count < 2; count += 1) await pool.files.read(entry).next();
+    const given: Buffer[] = [];
+    const reading = (async () => {
+      for await (const chunk of pool.files.read(entry)) if (given.push(chunk) === 1) damage();
+    })();
+    await expect(reading).rejects.toMatchObject({ code: "HS_FILE_DAMAGED" });
+    const got = Buffer.concat(given);
+    expect(got.equals(LARGE.subarray(0, got.length))).toBe(true);
+  });
+
   test("is repaired for all its files when any client sends the same bytes again", async () => {
     await pool.store("a", text("precious"));
     const [damaged] = await pool.objects();
