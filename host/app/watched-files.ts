@@ -27,7 +27,7 @@ export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFil
   );
   const trackedStore: Files["store"] = (...call) => {
     unnamed.stored(PoolCalls.present, traceCall(trackedStore));
-    return calls.track("pool.files.store", async () => await store(...call));
+    return calls.track("pool.files.store", async () => await store(...call), { caller: PoolCalls.present });
   };
   return {
     uploads: {
@@ -37,7 +37,8 @@ export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFil
       }),
       find: checked("uploads.find", (...call: Parameters<Uploads["find"]>) => uploads.find(...call)),
       abandon: checked("uploads.abandon", (...call: Parameters<Uploads["abandon"]>) => uploads.abandon(...call)),
-      append: (...call) => calls.track("pool.files.uploads.append", async () => await append(...call)),
+      append: (...call) =>
+        calls.track("pool.files.uploads.append", async () => await append(...call), { caller: PoolCalls.present }),
     },
     store: trackedStore,
     put: checked("put", (...[db, commit, place, content]: Parameters<Files["put"]>) => {

@@ -34,6 +34,8 @@ interface Running {
 export interface CallOptions {
   readonly trace?: CallTrace | null;
   readonly isOwn?: boolean;
+  /** Hears if nobody handles the failure, but does not wait for the call. */
+  readonly caller?: PoolCalls | null;
 }
 
 export interface PoolCallsOptions {
@@ -145,13 +147,13 @@ export class PoolCalls {
   track<Value>(
     call: string,
     run: () => Promise<Value>,
-    { trace = null, isOwn = false }: CallOptions = {},
+    { trace = null, isOwn = false, caller = null }: CallOptions = {},
   ): Promise<Value> {
     if (!this.#hasBegun) this.#options.onFirst?.();
     this.#hasBegun = true;
     const running: Running = { call, trace, isOwn, step: steps.getStore() };
     const checked = this.#slips.size === 0 ? run : (): Promise<Value> => this.#unlessSlipped(running, run);
-    const result = this.#run(running, checked, () => promise);
+    const result = this.#run(running, checked, () => promise, caller ?? this);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
     return promise;
   }
@@ -232,7 +234,12 @@ export class PoolCalls {
     return WatchedPromise.of(result, () => void this.#unused.delete(running));
   }
 
-  async #run<Value>(running: Running, run: () => Promise<Value>, promise: () => Promise<Value>): Promise<Value> {
+  async #run<Value>(
+    running: Running,
+    run: () => Promise<Value>,
+    promise: () => Promise<Value>,
+    caller: PoolCalls,
+  ): Promise<Value> {
     this.#running.add(running);
     try {
       const value = await run();
@@ -241,7 +248,7 @@ export class PoolCalls {
     } catch (error) {
       this.lastFailure = { error };
       noteCaller(error, running.trace);
-      noteFailure(promise(), error, this.#ownerOf(running, promise()));
+      noteFailure(promise(), error, caller.#ownerOf(running, promise()));
       this.#fresh += 1;
       void nextTurn().then(() => (this.#fresh -= 1));
       throw error;

@@ -410,6 +410,13 @@ export default (async (app, { pool }) => {
     const wrong = [async () => pool.on("leader" as never, () => undefined), () => pool.write(undefined as never, bad)];
     return await Promise.all(wrong.map((call) => call().catch(String)));
   });
+  app.post("/file-then", (_request, reply) => void pool.files.store(7 as never).then(() => reply.send("stored")));
+  app.post("/slow-file", async (_request, reply) => {
+    const source = new PassThrough();
+    void pool.files.store(source);
+    reply.raw.once("close", () => source.destroy(new Error("the source broke")));
+    return "ok";
+  });
   app.post("/bytes", async () => (await pool.files.store(Buffer.from("hello") as never)).bytes);
   // As @fastify/multipart does at its limit.
   app.post("/cut-off", () =>

@@ -485,7 +485,16 @@ it("the log says nothing of a failure that the application handles, even late", 
   expect(missing()).toEqual([]);
 });
 
-it.each(["/late", "/timer", "/event", "/file"])(
+it.each(["/file", "/file-then"])(
+  "a transfer without `await` that fails before the answer fails it: %s",
+  async (path) => {
+    expect(await post(path)).toBe("500");
+    await until(() => missing().length > 0);
+    expect(missing()[0]?.place).toContain(APP);
+  },
+);
+
+it.each(["/late", "/timer", "/event", "/slow-file"])(
   "a failed call for which no request waits does not end the host: %s",
   async (path) => {
     expect(await post(path)).toBe("200");
