@@ -2,6 +2,7 @@
  * Runs an application from the user's own `main`, as the command line does: as one host of a cluster, or standalone in
  * one process without vault and failover. Application, pool and answers are the same in both cases.
  */
+import { once } from "node:events";
 import { resolve } from "node:path";
 import { appPath } from "../../shared/config/pool-of.ts";
 import { HotspareError } from "../../shared/errors.ts";
@@ -24,9 +25,20 @@ export type ServeOptions = StandaloneOptions | HostServeOptions;
  */
 export async function serve(app: string | AppModule, options: ServeOptions): Promise<Service> {
   requireSqlite();
-  const loaded =
-    typeof app === "string" ? await loadApp(appPath(app, resolve("package.json")), process.cwd()) : givenApp(app);
+  const loaded = typeof app === "string" ? await loadUnlessStuck(appPath(app, resolve("package.json"))) : givenApp(app);
   return "standalone" in options ? await serveStandalone(loaded, options) : await serveHost(loaded, options);
+}
+
+/** Node.js ends silently, and with success, when a module waits and nothing is left that could wake it. */
+async function loadUnlessStuck(app: string): Promise<LoadedApp> {
+  const over = new AbortController();
+  const stuck = once(process, "beforeExit", { signal: over.signal }).then(() => {
+    throw new HotspareError("HS_APP_INVALID", {
+      app,
+      reason: "an `await` at the top of one of its modules never ends",
+    });
+  });
+  return await Promise.race([loadApp(app, process.cwd()), stuck]).finally(() => over.abort());
 }
 
 /** Rejects a function without a schema: it is probably the default export of a module that has one. */

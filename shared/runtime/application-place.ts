@@ -128,6 +128,13 @@ const isOfBatch = ({ code, stack = "" }: Partial<NodeJS.ErrnoException>): boolea
 const foreignPlace = (traced: unknown): string | null =>
   placesOf(traced).find((place) => !isOwn(place) && !isLibrary(place)) ?? null;
 
+/** The places at which functions of the application have ended because of the error, as far as its stack tells for sure. */
+export function abortedPlaces(error: unknown): readonly string[] {
+  const places = placesOf(error);
+  // An error may be made long before it is thrown. Its callers of that time have gone on.
+  return places.some(isOwn) ? [] : places.filter((place) => !isLibrary(place));
+}
+
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {
   const trace: CallTrace = {};

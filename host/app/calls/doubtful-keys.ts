@@ -2,7 +2,7 @@
  * Finds keys of writes that repeat by mistake. A write with a key that was used before does nothing, and its caller gets the
  * result of the first. These are warnings, because an application may mean it.
  */
-import { readFileSync } from "node:fs";
+import { sourceAt } from "./source-text.ts";
 
 /** A write with a doubtful key. */
 export interface DoubtfulKey {
@@ -109,12 +109,4 @@ export function sourceOfKey(place: string, argument: "key" | "name" | "step" = "
   // A step or a write stores its result, and a client may have sent a key.
   const used = constants.filter(([, word = "", value = ""]) => words.has(word) && !/\bawait\b|\?\?|\|\|/.test(value));
   return [text, ...used.map(([, , value]) => value)].join(" ");
-}
-
-function sourceAt(place: string): string {
-  try {
-    return readFileSync(place.replace(/(?::\d+)+$/, ""), "utf8");
-  } catch {
-    return "";
-  }
 }

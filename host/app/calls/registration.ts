@@ -5,14 +5,19 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Clock } from "../../../shared/clock.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
+import { abortedPlaces } from "../../../shared/runtime/application-place.ts";
 import type { Slip } from "./pool-calls.ts";
+import { restOfBlock } from "./source-text.ts";
 
 const LIMIT_MS = 30_000;
 const ENDLESS = `its plugins did not register within ${LIMIT_MS / 1000} s. Is an \`await\` missing before a function that calls app.register?`;
 /** Fastify's refusals of routes, hooks and plugins after its start. */
 const TOO_LATE = /_(?:INSTANCE_ALREADY_(?:LISTENING|STARTED)|DEC_AFTER_START|ROOT_PLG_BOOTED)$/;
+const SETS_UP = /\.addHook\(|\b(?:app|fastify)\.register\(/;
 
 export class Registration {
+  /** A set-up fails soon. Later a deployment may have replaced the files that a stack names. */
+  #isEarly = (): boolean => true;
   #isOver = false;
   #failure: Slip["failure"] = null;
 
@@ -25,7 +30,7 @@ export class Registration {
     // No set-up follows a call of the pool that nobody awaits.
     if (isAwaited !== true || failure === null) return;
     if (!this.#isOver) this.#failure ??= failure;
-    else if (TOO_LATE.test(String((failure.error as NodeJS.ErrnoException | null)?.code))) throw failure.error;
+    else if (this.#isOfSetUp(failure.error)) throw failure.error;
   }
 
   /** @throws what `registering` or a function without `await` has thrown; an error after the time limit */
@@ -38,7 +43,15 @@ export class Registration {
     // Node.js says in the next turn which failures nobody handles.
     await nextTurn();
     this.#isOver = true;
+    const endMs = clock.monotonicMs() + LIMIT_MS;
+    this.#isEarly = () => clock.monotonicMs() < endMs;
     if (this.#failure !== null) throw this.#failure.error;
     if (!hasEnded) throw new Error(ENDLESS);
+  }
+
+  /** A function that failed on its way to a hook would also have ended the process if it had come so far. */
+  #isOfSetUp(error: unknown): boolean {
+    if (TOO_LATE.test(String((error as NodeJS.ErrnoException | null)?.code))) return true;
+    return this.#isEarly() && abortedPlaces(error).some((place) => SETS_UP.test(restOfBlock(place)));
   }
 }

@@ -76,6 +76,10 @@ describe("loading an application", () => {
     ["throws", 'throw new Error("no secret")'],
     ["reads the pool", 'await pool.read("local", () => 1)'],
     ["adds a hook when it is ready", 'app.ready(async () => void app.addHook("onRequest", async () => {}))'],
+    [
+      "fails later on its way to a hook",
+      'await app.ready(); await process.getBuiltinModule("fs/promises").readFile("/no/secret"); app.addHook("onRequest", async () => {})',
+    ],
     ["comes too late", 'await app.ready(); app.addHook("onRequest", async () => {})'],
   ])("serves no application whose set-up without await %s", async (_, body) => {
     const app = file(
@@ -83,6 +87,11 @@ describe("loading an application", () => {
       `async function setUp(app, { pool }) { ${body} }\nexport default async (app, parts) => void setUp(app, parts);`,
     );
     await expect(standalone(app)).rejects.toMatchObject({ stderr: expect.stringContaining(`${app}:1`) });
+  });
+
+  it("fails if a module waits for ever", async () => {
+    const app = file("app.mjs", "await new Promise(() => {}); export default () => {};");
+    await expect(standalone(app)).rejects.toMatchObject({ stderr: expect.stringContaining("never ends") });
   });
 
   it("says where an application belongs that does not find Hotspare", async () => {
