@@ -24,9 +24,9 @@ async function recovered({ nodes, clients }: FaultedCluster): Promise<void> {
 
 describeWith(["bindfs"], "a vault that is unmounted lazily and mounted again", () => {
   test.each([
-    ["while calls hang in the old mount", (mount: StaleMount) => Promise.resolve(mount.hang())],
-    ["after the client of the old mount has died", (mount: StaleMount) => mount.kill()],
-  ])("%s: nobody is ordered meanwhile, and nothing is lost", async (_, fail) => {
+    ["while calls hang in the old mount", (mount: StaleMount) => Promise.resolve(mount.hang()), false],
+    ["after the client of the old mount has died", (mount: StaleMount) => mount.kill(), true],
+  ])("%s: nobody is ordered meanwhile, and nothing is lost", async (_, fail, isStale) => {
     const cluster = await FaultedCluster.make();
     const { nodes } = cluster;
     const mountFor = async (host: string): Promise<StaleMount> => {
@@ -45,6 +45,7 @@ describeWith(["bindfs"], "a vault that is unmounted lazily and mounted again", (
     await until(async () => (await nodes.status()).pools[0]?.state === "vault-unavailable");
     for (const host of hosts) if (nodes.runs(host)) await cluster.readsLocally(host);
     expect(cluster.orders).toBe(orders);
+    if (isStale) expect(await nodes.output("doctor")).toContain("umount --lazy");
     for (const { point } of mounts) await unmount(point);
     await Promise.all(hosts.map(mountFor));
     for (const mount of mounts) await mount.kill();

@@ -133,6 +133,8 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
       "give this machine a key file with all keys of the vault, old and new, which the user of the hosts may read; see docs/errors.md, HS_VAULT_KEY",
     );
   const needed = config.hosts.some(({ id }) => own.has(id));
+  if (!isBucket(directory) && facts.members.length === 0 && STALE.test(reason))
+    return passingError(SUBJECT, reason, STALE_CURE, links);
   if (code === "HS_VAULT_IO") {
     const cure = `${vaultCure(facts, "bring the server of the share and the network to it back")}. ${needed ? "Hosts go on by themselves then" : ""}`;
     return passingError(SUBJECT, reason, cure.trim(), links);
@@ -294,6 +296,11 @@ const shareCure = (reason: string, otherwise: string): string =>
   /The vault is full|ENOSPC|EDQUOT/.test(reason)
     ? "free space and inodes on the disk of the vault, but delete nothing in its folder"
     : otherwise;
+
+/** Such a mount stays broken when its server is back. libuv has no name for the error 116. */
+const STALE = /ESTALE|ENOTCONN|system error -116/;
+const STALE_CURE =
+  "the mount of the share is stale on this machine: remove it with umount --lazy, and mount the same share again";
 
 const MADE_BELOW =
   ". If init ran before the share was mounted, the vault lies below the mount on that machine: stop the hosts, and move its files into the share";
