@@ -17,7 +17,7 @@ export const appFailure = (app: string, error: unknown): HotspareError =>
 function reasonWithPlace(error: unknown): string {
   // Fastify's own text quotes the host's code.
   if (error instanceof Error && "code" in error && /PLUGIN(?:_EXEC)?_TIMEOUT$/.test(String(error.code)))
-    return "its function, or a plugin that it registers, did not end in time. A plugin with a third parameter must call it, as done(), and none may await app.ready()";
+    return "its function, or a plugin that it registers, did not end within 10 s. A plugin with a third parameter must call it, as done(), and none may await app.ready()";
   // Hotspare throws an error of its own because of what the application does.
   const placeOf = isHotspareError(error) ? nearestPlace : placeInApplication;
   const place = error instanceof SyntaxError && error.cause !== undefined ? null : (placeOf(error) ?? libraryOf(error));
