@@ -43,6 +43,12 @@ test("switchover --dry-run says that requests fail if the entries take longer th
   expect((await switchover("--dry-run")).out).toMatch(/host-b needs about 3 min .* requests fail after park.wait/);
 });
 
+test("switchover --dry-run warns of a next host whose disk is nearly full", async () => {
+  const shortage = "the disk of /data has less than 32 MiB left";
+  nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], shortage });
+  expect((await switchover("--dry-run")).out).toContain(`On host-b ${shortage}`);
+});
+
 test("switchover --dry-run promises no short pause while the vault is full", async () => {
   const serving = nodes.reports.get("host-a")?.pools[0];
   nodes.report("host-a", { ...serving, writesRefused: "HS_VAULT_FULL: 7 bytes are free" });

@@ -162,6 +162,11 @@ describe("a worker that ends by itself", () => {
     expect(workers({ module }).problem).toBe(`the worker ${module} is missing on this machine`);
   });
 
+  it.runIf(process.platform === "linux")("is reported as unreadable if the host may not read its file", () => {
+    // Not even root may read this one.
+    expect(workers({ module: "/proc/sys/vm/drop_caches" }).problem).toContain("who may not read it");
+  });
+
   it("is reported as a problem with its error after two short lives, until it has lived long", async () => {
     const all = workers();
     all.start();
