@@ -267,6 +267,7 @@ export class RequestScope {
     if (SAFE_METHODS.has(method)) return `a ${method} request must not write`;
     if (this.#reply.raw.writableEnded || this.answer.isSent)
       return "the answer was already sent. Is an `await` missing, or a `return` before reply.send? A write that is meant to come later takes null in place of the request";
+    if (this.hasSlipped && this.#reply.raw.destroyed) return "the request has failed, and nobody handled that";
     if (!this.#names.has(name)) return null;
     return name === null
       ? 'a second write in one request needs a name, as in pool.write(request, "name", (db) => …)'

@@ -16,7 +16,7 @@ interface HeldScope {
   readonly headersOfHooks: object | null;
   hasSlipped: boolean;
   skipHandler(): () => void;
-  failRaw(error: unknown): void;
+  failRaw(error: unknown, isLogged?: boolean): void;
 }
 
 export interface Answer {
@@ -86,16 +86,27 @@ export function withholdCookies(reply: FastifyReply, statusFor = (status: number
 /** A handler may await a call later, and handle its failure then. */
 const UNANSWERED_MS = 3000;
 
-/** Answers with a failure that nobody handles, if the handler does not answer: it would have done so in `then`, without a `catch`. */
+/** Answers with a failure that nobody handles, if the handler does not end its answer: it would have done so in `then`, without a `catch`. */
 export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: Clock): void {
   const cancel = clock.after(UNANSWERED_MS, () => {
-    const slip = isHeld(reply) || reply.raw.headersSent ? null : scope.calls.takeSlip();
+    const slip = isHeld(reply) ? null : scope.calls.takeSlip();
     if (!slip?.failure) return;
     scope.hasSlipped = true;
+    const { raw } = reply;
+    // The connection of a WebSocket no longer speaks HTTP.
+    if (raw.writableEnded || (reply.sent && reply.request.headers.upgrade?.toLowerCase() === "websocket")) return;
+    if (reply.sent || raw.headersSent || raw.destroyed || streaming.has(reply))
+      return scope.failRaw(slip.failure.error, true);
     withdrawSuccess(reply, scope.headersOfHooks);
-    reply.send(errorOf(slip.failure.error));
+    try {
+      reply.send(errorOf(slip.failure.error));
+    } catch {
+      // Fastify still waits for an `onError` hook, which has failed before its `done`.
+      scope.failRaw(slip.failure.error, true);
+    }
   });
-  reply.raw.once("close", cancel);
+  // The log must name the failure also if the client has left.
+  reply.raw.once("close", () => scope.calls.haveEnded && cancel());
 }
 
 /** Fastify takes a missing error for success. A plain object keeps its `statusCode`. */

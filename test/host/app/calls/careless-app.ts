@@ -624,6 +624,22 @@ export default (async (app, { pool }) => {
   app.post("/answers-on-error", { onError: async (_, reply) => await reply.send("no") }, async () => {
     throw new Error("none");
   });
+  const logsBadly = (request: FastifyRequest, _reply: unknown, _error: unknown, done: () => void): void =>
+    void pool.write(request, bad).then(done);
+  app.post("/stuck-on-error", { onError: logsBadly }, async () => {
+    throw new Error("none");
+  });
+  const openings: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
+    raw: (reply) => reply.raw.write("saved"),
+    hijacked: (reply) => reply.hijack(),
+    stream: (reply) => reply.send(new PassThrough()),
+    left: (reply) => reply.raw.write("saved"),
+  };
+  for (const [name, open] of Object.entries(openings))
+    app.post(`/open/${name}`, (request, reply) => {
+      open(reply);
+      void pool.write(request, bad).finally(() => name === "left" && setImmediate(() => reply.raw.destroy()));
+    });
   app.post("/no-json", (request, reply) => {
     void pool.read(request, () => 1).then(() => reply.send(checkedJsonText(request, Buffer.from("{"))));
   });

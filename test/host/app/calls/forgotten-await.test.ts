@@ -340,6 +340,17 @@ it("wrong values for files are named", async () => {
   ]);
 });
 
+it("an onError hook that fails before its `done` fails only its request", async () => {
+  expect([await post("/stuck-on-error"), await post("/bytes")]).toEqual(["500", "200"]);
+  await until(() => missing().length > 0);
+});
+
+it("an answer that stays open ends with a failure that nobody handles, and the log names it", async () => {
+  const paths = ["hijacked", "left", "raw", "stream"].map((name) => `/open/${name}`);
+  expect(await Promise.all(paths.map(post))).toEqual(["500", "broken", "broken", "500"]);
+  await until(() => paths.every((path) => missing().some((line) => line.path === path)));
+});
+
 it("values for exec make a request fail", async () => {
   expect(await post("/exec")).toBe("500");
   await until(() => logged.some(({ err }) => err?.message.includes("db.exec takes no values")));
