@@ -7,7 +7,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import { abortedPlaces } from "../../../shared/runtime/application-place.ts";
 import type { Slip } from "./pool-calls.ts";
-import { restOfBlock } from "./source-text.ts";
+import { restOfFunction } from "./source-text.ts";
 
 const LIMIT_MS = 30_000;
 const ENDLESS = `its plugins did not register within ${LIMIT_MS / 1000} s. Is an \`await\` missing before a function that calls app.register?`;
@@ -52,6 +52,6 @@ export class Registration {
   /** A function that failed on its way to a hook would also have ended the process if it had come so far. */
   #isOfSetUp(error: unknown): boolean {
     if (TOO_LATE.test(String((error as NodeJS.ErrnoException | null)?.code))) return true;
-    return this.#isEarly() && abortedPlaces(error).some((place) => SETS_UP.test(restOfBlock(place)));
+    return this.#isEarly() && abortedPlaces(error).some((place) => SETS_UP.test(restOfFunction(place)));
   }
 }

@@ -2,8 +2,10 @@
 import { readFileSync } from "node:fs";
 
 const TEXT_OR_COMMENT = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`|\/\/.*|\/\*[^]*?\*\//g;
-/** Only so many characters before and after a place are looked at: a bundle may be large. */
-const REACH = 20_000;
+const TOKEN = /[\w$.]+|\S/g;
+const STATEMENT = /^(?:if|else|try|catch|finally|for|while|do|switch)$/;
+/** A bundle would keep the thread busy. */
+const MAX_LETTERS = 200_000;
 
 /** Returns the whole file of a place; empty if it cannot be read. */
 export function sourceAt(place: string): string {
@@ -14,17 +16,31 @@ export function sourceAt(place: string): string {
   }
 }
 
-/** Returns the code that would have run after the place, up to the end of its block and without inner blocks. */
-export function restOfBlock(place: string): string {
+/** Returns the code that would have run after the place, up to the end of its function and without inner functions and objects. */
+export function restOfFunction(place: string): string {
   const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];
   if (line === undefined || column === undefined) return "";
   const source = sourceAt(place);
+  if (source.length > MAX_LETTERS) return "";
   const at = source.split("\n", line - 1).reduce((sum, text) => sum + text.length + 1, column - 1);
-  const code = source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length));
-  const before = withoutBlocks(code.slice(Math.max(0, at - REACH), at));
+  const code = flattened(source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)));
+  const before = withoutBlocks(code.slice(0, at));
   // What follows an arrow function without a block belongs to another function.
   if (before.split(/[{;]/).at(-1)?.includes("=>")) return "";
-  return withoutBlocks(code.slice(at, at + REACH)).split(/[{}]/, 1)[0] ?? "";
+  return withoutBlocks(code.slice(at)).split(/[{}]/, 1)[0] ?? "";
+}
+
+/** Replaces the braces of `if`, `try` and their like by semicolons. */
+function flattened(code: string): string {
+  const open: boolean[] = [];
+  let isOfStatement = false;
+  return code.replaceAll(TOKEN, (token) => {
+    const opens = token === "(" || token === "{";
+    if (opens) open.push(isOfStatement);
+    const isFlat = token === ")" || token === "}" ? open.pop() === true : isOfStatement;
+    isOfStatement = token === ")" ? isFlat : STATEMENT.test(token);
+    return isFlat && (token === "{" || token === "}") ? ";" : token;
+  });
 }
 
 function withoutBlocks(code: string): string {
