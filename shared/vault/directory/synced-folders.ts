@@ -110,6 +110,8 @@ export class SyncedFolders {
     } catch (error) {
       if (error instanceof HotspareError) throw error;
       if (systemCode(error) === "EEXIST") return;
+      // A known parent may be gone, as in a vault that was put back.
+      this.forget();
       throw vaultError(error, { directory, action: "make", name: folder });
     }
   }
