@@ -60,7 +60,7 @@ export function proxyMetrics({ register, status, state }: ProxyMetricsSource): P
       // The primary only paused.
       const isSameTerm = epochs.get(pool) === epoch;
       epochs.set(pool, epoch);
-      if (phases === null || isSameTerm) return;
+      if (phases === null || isSameTerm || note.isHandedOver === true) return;
       failovers.inc({ pool, reason: phases.cause });
       seconds.observe({ pool, phase: "detected" }, phases.detectedMs / 1000);
       seconds.observe({ pool, phase: "agreed" }, phases.agreedMs / 1000);
