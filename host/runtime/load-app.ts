@@ -3,6 +3,7 @@
  * errors before the host takes over any pool.
  */
 import { existsSync, statSync, writeSync } from "node:fs";
+import { access } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -19,6 +20,9 @@ import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 const LOAD_MS = 30_000;
 /** An application that changed within this time may still be being copied. */
 const COPYING_MS = 60_000;
+const NO_FILE = "there is no such file. Correct `app` in hotspare.yaml or --app, or copy the application there";
+const NO_ACCESS =
+  "the host may not enter one of its folders. The shipped unit also hides /home and /root; docs/install.md says where an application goes";
 const NO_PLUGIN =
   "it has no default export that is a function. A server that listens by itself belongs into `run` (--run), not `app`";
 
@@ -35,7 +39,10 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
     found = await importModule(isAbsolute(name) ? pathToFileURL(name).href : packageUrl(name, folder));
   } catch (error) {
     if (!isAbsolute(name) || !isIncomplete(error) || existsSync(name)) throw appFailure(name, error);
-    const reason = "there is no such file. Correct `app` in hotspare.yaml or --app, or copy the application there";
+    const reason = await access(name).then(
+      () => NO_FILE,
+      ({ code }: NodeJS.ErrnoException) => (code === "EACCES" ? NO_ACCESS : NO_FILE),
+    );
     throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
   return checkApp(name, found);
@@ -82,7 +89,7 @@ const isIncomplete = (error: unknown): boolean =>
 function changedLately(name: string, folder: string, clock: Clock): boolean {
   const place = isAbsolute(name) ? dirname(name) : folder;
   const paths = [...(isAbsolute(name) ? [name] : []), place, join(place, "node_modules")];
-  const changes = paths.map((path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0);
+  const changes = paths.filter(existsSync).map((path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? 0);
   return Math.abs(clock.wallMs() - Math.max(...changes)) < COPYING_MS;
 }
 

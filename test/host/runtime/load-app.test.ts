@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -87,6 +87,17 @@ describe("loading an application", () => {
       `async function setUp(app, { pool }) { ${body} }\nexport default async (app, parts) => void setUp(app, parts);`,
     );
     await expect(standalone(app)).rejects.toMatchObject({ stderr: expect.stringContaining(`${app}:1`) });
+  });
+
+  it("says that the host may not enter the folder of its application", async () => {
+    const app = file("hidden/app.mjs", "export default () => {};");
+    const program = `import { loadInTime } from "./host/runtime/load-app.ts";
+      import { systemClock } from "./shared/system-clock.ts";
+      if (process.getuid() === 0) process.setuid(1234);
+      await loadInTime(process.argv[1], "/", systemClock).catch((error) => console.log(error.message));`;
+    chmodSync(join(app, ".."), 0);
+    const ended = promisify(execFile)(process.execPath, ["--input-type=module", "-e", program, app], { cwd: root });
+    expect((await ended.finally(() => chmodSync(join(app, ".."), 0o700))).stdout).toContain("may not enter");
   });
 
   it("fails if a module waits for ever", async () => {
