@@ -54,8 +54,8 @@ function stuckRecordIn({ phase }: ReplicaState): Pick<PoolReport, "writesRefused
 }
 
 /** Says why writes are refused. The whole message would also say what became of a write. */
-export const refusalText = ({ code, details, message }: HotspareError): string =>
-  `${code}: ${details["reason"] ?? message}`.slice(0, MAX_TEXT);
+export const refusalText = ({ code, details, message }: HotspareError, scope = ""): string =>
+  `${code}: ${scope}${details["reason"] ?? message}`.slice(0, MAX_TEXT);
 
 /** Returns what the host does that may take long. Proxies do not replace a host that says it, so it must go on. */
 export const workOf = (work: Work | null, now: number): Pick<PoolReport, "work"> =>

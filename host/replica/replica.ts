@@ -23,7 +23,7 @@ import type { Answer, Request } from "../../shared/wire/messages.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { JobReport } from "../../shared/wire/job-report.ts";
 import type { LargeCommit } from "../../shared/wire/large-commit.ts";
-import type { LostFiles, Stranded } from "../../shared/wire/stranded.ts";
+import type { Stranded } from "../../shared/wire/stranded.ts";
 import { Committer } from "../commit/committer.ts";
 import type { SettledListener } from "../commit/execute-group.ts";
 import { NO_PRIMARY_TASK, type PrimaryTask } from "./primary-task.ts";
@@ -363,9 +363,9 @@ export class Replica implements PoolAccess {
   }
 
   #servingReport(): Partial<PoolReport> {
-    const [{ refusal }, lostFiles] = [this, this.lostFiles()];
+    const { refusal } = this;
     return {
-      ...(lostFiles !== null && { lostFiles }),
+      ...this.filesReport(),
       ...(refusal !== null && { writesRefused: refusalText(refusal) }),
       ...(this.#stranded.length > 0 && { stranded: [...this.#stranded] }),
       ...this.#clockStep?.(),
@@ -425,7 +425,7 @@ export class Replica implements PoolAccess {
 
   /** Why the application fails its clients, for the report; `null`: it does not. */
   appProblem: () => string | null = () => null;
-  lostFiles: () => LostFiles | null = () => null;
+  filesReport: () => Partial<PoolReport> = () => ({});
 
   attachPrimaryTask(primaryTask: PrimaryTask): void {
     this.#primaryTask = primaryTask;

@@ -13,6 +13,8 @@ import { appSettingsOf } from "../app/app-settings.ts";
 import { beatForWorkers, JobKeeper } from "../app/jobs/job-keeper.ts";
 import { countJobs } from "../app/jobs/job-counts.ts";
 import { jobTables } from "../app/jobs/tables/job-tables.ts";
+import { refusalText } from "../replica/replica-report.ts";
+import { ONLY_FILES, type PoolReport } from "../../shared/wire/reports.ts";
 import { loadInTime } from "./load-app.ts";
 import type { PoolFiles } from "../app/files/pool-files.ts";
 import { programApp } from "../program/program-app.ts";
@@ -125,7 +127,7 @@ export class OpenedPool {
     this.#relayed = new AppPool(replica, log.child({ pool: config.id }), null);
     this.#relayed.open();
     replica.appProblem = () => server.failedWrites.problem;
-    replica.lostFiles = () => components.files?.watch.lost ?? null;
+    replica.filesReport = () => filesReport(components.files);
     const task = runner ?? workers;
     if (task !== null) replica.attachPrimaryTask(task);
     const { callHook: call } = dependencies.platform;
@@ -319,4 +321,12 @@ function runnerOf(
     clock,
     log: log.child({ pool: id }),
   });
+}
+
+function filesReport(files: PoolComponents["files"]): Pick<PoolReport, "lostFiles" | "writesRefused"> {
+  const [lostFiles, refusal] = [files?.watch.lost, files?.refused.reason];
+  return {
+    ...(lostFiles && { lostFiles }),
+    ...(refusal && { writesRefused: refusalText(refusal, `${ONLY_FILES}: `) }),
+  };
 }

@@ -149,3 +149,6 @@ export const HostReport = Type.Object({
 export type FenceMessage = Static<typeof FenceMessage>;
 export type PoolReport = Static<typeof PoolReport>;
 export type HostReport = Static<typeof HostReport>;
+
+/** In `writesRefused`, if other writes go on. */
+export const ONLY_FILES = "its last files could not be stored";

@@ -1,5 +1,5 @@
 /** The share is unmounted under a running cluster: its place is an empty folder then. */
-import { mkdirSync, readFileSync, renameSync, rmdirSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { until } from "../until.ts";
@@ -69,4 +69,17 @@ test("hosts that start before their share is mounted wait for it, say so, and se
   await until(async () => (await fetch(`${nodes.url()}/spaces/x`)).status === 200);
   for (const host of hosts) expect(nodes.log(host).match(/the host waits for its vault/g)).toHaveLength(1);
   expect(nodes.unexpectedEnds).toEqual([]);
+});
+
+test("status says that a pool refuses files if only their folder is unusable", async () => {
+  const folder = join(nodes.folder, "vault/pools/main/files");
+  const upload = async (body: string): Promise<number> =>
+    (await fetch(`${nodes.url()}/spaces/x/files/${body}`, { method: "PUT", body })).status;
+  writeFileSync(folder, "");
+  expect(await Promise.all(["a", "b", "c"].map(upload))).toEqual([503, 503, 503]);
+  await until(async () => (await pool())?.state === "read-only");
+  await expect(nodes.command("status")).rejects.toThrow(/ended with 69: .*files could not be stored/);
+  rmSync(folder);
+  expect(await upload("a")).toBe(201);
+  await until(async () => (await pool())?.state === "serving");
 });

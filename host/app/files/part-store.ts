@@ -12,6 +12,7 @@ export interface PartStoreOptions {
   readonly access: Pick<PoolAccess, "id" | "fence" | "serving" | "read">;
   readonly vault: BlobStore;
   readonly random: Random;
+  readonly onStored: () => void;
 }
 
 export class PartStore {
@@ -43,6 +44,7 @@ export class PartStore {
       throw loss;
     }
     if (refused !== null) throw refused.error;
+    this.#options.onStored();
     return part;
   }
 

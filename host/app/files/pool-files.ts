@@ -46,6 +46,7 @@ import {
 import { splitStream, PART_BYTES } from "./split-stream.ts";
 import { PartStore, termOf } from "./part-store.ts";
 import { PoolUploads } from "./pool-uploads.ts";
+import { RefusedFiles } from "./refused-files.ts";
 import { Spool } from "./spool.ts";
 import { UnreferencedContents } from "./unreferenced-contents.ts";
 import { deleteUpload, listUploadsInto } from "./upload-table.ts";
@@ -68,6 +69,7 @@ const PARTS_AT_ONCE = 64;
 export class PoolFiles implements Files {
   readonly uploads: PoolUploads;
   readonly watch: FileWatch;
+  readonly refused: RefusedFiles;
   readonly #options: PoolFilesOptions;
   readonly #unreferenced = new UnreferencedContents();
   readonly #parts: PartStore;
@@ -75,10 +77,12 @@ export class PoolFiles implements Files {
 
   constructor(options: PoolFilesOptions) {
     this.#options = options;
-    this.#parts = new PartStore(options);
+    this.refused = new RefusedFiles(options);
+    this.#parts = new PartStore({ ...options, onStored: () => this.refused.stored() });
     this.uploads = new PoolUploads({
       ...options,
       parts: this.#parts,
+      onFailure: (error) => this.refused.failed(error),
       unreferenced: this.#unreferenced,
       openSpool: () => this.#openSpool(),
     });
@@ -107,6 +111,7 @@ export class PoolFiles implements Files {
     try {
       for await (const spool of splitStream(source, cutting)) parts.push(await this.#parts.store(spool));
     } catch (error) {
+      this.refused.failed(error);
       await this.#parts.takeBack(parts);
       throw error;
     }

@@ -36,6 +36,7 @@ export interface PoolUploadsOptions {
   readonly parts: PartStore;
   readonly unreferenced: UnreferencedContents;
   readonly openSpool: () => Spool;
+  readonly onFailure: (error: unknown) => void;
   readonly random: Random;
 }
 
@@ -110,6 +111,7 @@ export class PoolUploads implements Uploads {
       }
       return await this.#appended(begun.id);
     } catch (error) {
+      this.#options.onFailure(error);
       throw upload === begun ? error : afterSome(error);
     }
   }

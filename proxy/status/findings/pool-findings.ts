@@ -1,4 +1,5 @@
 /** Pools that are not served, accept no writes, or have no other host. Pure. */
+import { ONLY_FILES } from "../../../shared/wire/reports.ts";
 import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { lastingError, passingError, trouble, type FindingLine } from "./finding-line.ts";
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
@@ -46,8 +47,9 @@ export function refusingWrites({ pools }: JudgedView): readonly Finding[] {
   const refusing = pools.filter(({ state }) => state === "read-only");
   if (refusing.length === 0) return [];
   const order = "Make room in the vault, or let the hosts write to it.";
+  const what = refusing.every((pool) => pool.trouble?.includes(ONLY_FILES)) ? "files" : "writes";
   const finding = bad(
-    `${namesOf(refusing)} ${refusing.length === 1 ? "accepts" : "accept"} no writes.`,
+    `${namesOf(refusing)} ${refusing.length === 1 ? "accepts" : "accept"} no ${what}.`,
     `Reads go on. ${firstSentence(refusing[0]?.trouble)}`,
     step(order, "Writes go on by themselves then.", "hotspare doctor"),
   );
@@ -58,7 +60,7 @@ function refusingLine(pool: PoolStatus): FindingLine {
   const isFull = (pool.trouble ?? "").includes("HS_VAULT_FULL");
   const advice = isFull
     ? "free some space in the vault; hosts then accept writes again by themselves"
-    : "let the host write to the place that this names; it then goes on by itself. See docs/monitoring.md, Writes refused";
+    : "let the host write to the place that this names; it then goes on by itself. If other hosts can write there, run hotspare switchover. See docs/monitoring.md, Writes refused";
   const follows = [isFull ? [trouble.full] : unwritablePrimary(pool)];
   return passingError(SUBJECT, `pool ${pool.id}: ${pool.trouble}`, advice, { follows });
 }

@@ -624,8 +624,8 @@ export default (async (app, { pool }) => {
   app.post("/answers-on-error", { onError: async (_, reply) => await reply.send("no") }, async () => {
     throw new Error("none");
   });
-  const logsBadly = (request: FastifyRequest, _reply: unknown, _error: unknown, done: () => void): void =>
-    void pool.write(request, bad).then(done);
+  const logsBadly = (request: FastifyRequest, _reply: unknown, _error: unknown, goOn: () => void): void =>
+    void pool.write(request, bad).then(goOn);
   app.post("/stuck-on-error", { onError: logsBadly }, async () => {
     throw new Error("none");
   });

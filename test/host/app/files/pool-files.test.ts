@@ -64,6 +64,21 @@ describe("the content of a file", () => {
     expect(await pool.objects()).toEqual([]);
   });
 
+  test("counts as refused after three failures of the vault, for a minute or until one is stored", async () => {
+    const reasonAfterFailure = async (): Promise<string | undefined> => {
+      pool.vault.once("put", { type: "ENOSPC" });
+      await expect(pool.store("a", text("x"))).rejects.toThrow("full");
+      return pool.files.refused.reason?.code;
+    };
+    await expect(pool.files.store(brokenAfter(text("x")))).rejects.toThrow("the client is gone");
+    for (const code of [undefined, undefined, "HS_VAULT_FULL"]) expect(await reasonAfterFailure()).toBe(code);
+    await pool.pass(60_000);
+    expect(pool.files.refused.reason).toBeNull();
+    expect(await reasonAfterFailure()).toBe("HS_VAULT_FULL");
+    await pool.store("a", text("x"));
+    expect(pool.files.refused.reason).toBeNull();
+  });
+
   test("is refused while the vault is full, and accepted later", async () => {
     pool.vault.once("put", { type: "ENOSPC" });
     await expect(pool.store("a", text("x"))).rejects.toMatchObject({ code: "HS_VAULT_FULL" });
