@@ -107,10 +107,12 @@ function waitingFor({ events, nowMs }: Past): string | null {
 }
 
 /** Failed jobs are no fault of the cluster, but they stay until a person decides. */
-const calmText = ({ pools }: Pick<ProxyStatus, "pools">): string =>
-  pools.some(({ jobs }) => (jobs?.failed ?? 0) > 0)
-    ? "Some jobs have failed: run them again, or delete them."
-    : "Nothing for you to do.";
+function calmText({ pools }: Pick<ProxyStatus, "pools">): string {
+  if (pools.some(({ jobs }) => (jobs?.failed ?? 0) > 0))
+    return "Some jobs have failed: run them again, or delete them.";
+  const noted = pools.find(({ program }) => program?.notice !== undefined);
+  return noted === undefined ? "Nothing for you to do." : `Read the remark on ${noted.id} below.`;
+}
 
 /** `clock`: how long requests have waited. `ifCalm`: what follows a finding that all is well. */
 function sentence(finding: Finding, clock: string | null, actions: string | null, ifCalm: string): Html {

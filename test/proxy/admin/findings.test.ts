@@ -27,6 +27,14 @@ describe("the status page begins with", () => {
     expect(pageOf(statusOf(followed()))).toContain("Nothing for you to do.");
   });
 
+  test("a word on the notice of a server in place of that", () => {
+    const status = statusOf(followed());
+    const program = { state: "answers", notice: "a file was moved" } as const;
+    expect(pageOf({ ...status, pools: status.pools.map((pool) => ({ ...pool, program })) })).toContain(
+      "Read the remark",
+    );
+  });
+
   test("a word on failed jobs in place of that, because they wait for a person", () => {
     const status = statusOf(followed());
     const counts = { later: 0, waiting: 0, running: 0, failed: 14, donePerMinute: 0, waitMs: 0 };
