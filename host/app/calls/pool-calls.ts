@@ -129,6 +129,11 @@ export class PoolCalls {
     return this.#running.size === 0 && this.#slips.size === 0;
   }
 
+  /** The first failure that nobody handles at present; `null`: none. */
+  get firstSlip(): Slip | null {
+    return this.#slips.values().next().value ?? null;
+  }
+
   /** The calls that still run. After a failure awaited ones do not count, because `Promise.all` has left them behind. */
   get open(): readonly Slip[] {
     return [...this.#running].filter((call) => this.lastFailure === null || this.#unused.has(call)).map(slipOf);

@@ -4,6 +4,7 @@
  */
 import { AsyncResource } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { reasonOf } from "../../../shared/errors.ts";
 import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import type { WorkerPool } from "../app-worker.ts";
 import { findRepeatedStatement, tellOnce } from "../calls/dropped-jobs.ts";
@@ -43,6 +44,15 @@ export class JobCalls {
   /** The first call that failed without an `await`; `null`: none. */
   get slip(): Slip | null {
     return this.#slip;
+  }
+
+  /** Returns the error of an attempt whose time is over. It may have waited for a `then` that a failure has skipped. */
+  timeoutError(timeoutMs: number): Error {
+    const { failure, place } = this.#calls.firstSlip ?? {};
+    const cause = failure
+      ? `. Nobody handled this failure${place ? ` at ${place}` : ""}: ${reasonOf(failure.error)}`
+      : "";
+    return new Error(`it took longer than ${timeoutMs / 1000} s${cause}`);
   }
 
   /** Runs the function of the job. If a helper that it does not await fails, the attempt fails, and the worker goes on. */

@@ -112,7 +112,7 @@ export class JobRun {
       // The work is done. Only its commit still waits for a primary.
       if (this.#end !== null) return void this.#end.then(resolve, reject);
       this.#isPoolLate = this.#storing > 0;
-      const error = new Error(`it took longer than ${timeoutMs / 1000} s`);
+      const error = this.calls.timeoutError(timeoutMs);
       this.#over ??= `${error.message}, and runs again`;
       this.#stop.abort(error);
     });

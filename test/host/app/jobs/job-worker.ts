@@ -238,5 +238,10 @@ export default runJobs({
     },
     timeout: 50,
   },
+  stuck: {
+    timeout: 50,
+    retries: 0,
+    run: () => new Promise((resolve) => void Promise.reject(new Error("a typo")).then(resolve)),
+  },
   endless: { run: () => new Promise(() => undefined), timeout: 50, retries: 0 },
 });

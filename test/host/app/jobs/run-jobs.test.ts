@@ -127,6 +127,12 @@ test("a job without a handler waits, and one that takes too long fails", async (
   expect([endless, unknown]).toMatchObject([{ error: "it took longer than 0.05 s" }, { state: "waiting", token: 0 }]);
 });
 
+test("a job that waits behind an unhandled failure names it when its time is over", async () => {
+  await add("stuck");
+  await until(async () => (await jobs()).some(({ state }) => state === "failed"), { everyMs: 20 });
+  expect(await jobs()).toMatchObject([{ error: expect.stringMatching(/job-worker\.ts:\d+:\d+: a typo/) }]);
+});
+
 test("a job whose name no worker has is named in the log, with the name that is meant", async () => {
   await add("coumt");
   await add("count");
