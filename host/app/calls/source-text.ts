@@ -16,7 +16,7 @@ export function sourceAt(place: string): string {
   }
 }
 
-/** Returns the code that would have run after the place, up to the end of its function and without inner functions and objects. */
+/** Returns the code that would have run after the place, up to the end of its function and without inner functions. */
 export function restOfFunction(place: string): string {
   const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];
   if (line === undefined || column === undefined) return "";
@@ -30,16 +30,17 @@ export function restOfFunction(place: string): string {
   return withoutBlocks(code.slice(at)).split(/[{}]/, 1)[0] ?? "";
 }
 
-/** Replaces the braces of `if`, `try` and their like by semicolons. */
+/** Leaves only the braces of functions. Those of `if`, `try` and their like become semicolons, and those of objects spaces. */
 function flattened(code: string): string {
-  const open: boolean[] = [];
-  let isOfStatement = false;
+  /** For each open bracket: what stands for it; `null`: it stays. */
+  const open: (string | null)[] = [];
+  let forNext: string | null = null;
   return code.replaceAll(TOKEN, (token) => {
-    const opens = token === "(" || token === "{";
-    if (opens) open.push(isOfStatement);
-    const isFlat = token === ")" || token === "}" ? open.pop() === true : isOfStatement;
-    isOfStatement = token === ")" ? isFlat : STATEMENT.test(token);
-    return isFlat && (token === "{" || token === "}") ? ";" : token;
+    if (token === "(" || token === "{") open.push(forNext);
+    const replacement = token === ")" || token === "}" ? open.pop() : forNext;
+    if (STATEMENT.test(token) || (token === ")" && replacement === ";")) forNext = ";";
+    else forNext = "(,=:[".includes(token) ? " " : null;
+    return token === "{" || token === "}" ? (replacement ?? token) : token;
   });
 }
 

@@ -20,6 +20,7 @@ describe("the rest of a function", () => {
     'const a = async () => { await fail("}"); // }\n if (b) { c(); } hook(); }',
     "function a() { if (!b()) { fail(); } hook(); }",
     "function a() { try { b(); } catch (c) { fail(); } if (d) { hook(); } }",
+    "async function a() { await b(c, { d: { e: await fail() } }); hook(); }",
   ])("has the call in %j", (source) => expect(reachesHook(source)).toBe(true));
 
   it.each([
@@ -27,6 +28,8 @@ describe("the rest of a function", () => {
     "{ every(async () =>\n send({ a }, ';', fail())); hook(); }",
     "{ fail(); /* hook() */ log('hook()'); function later() { hook(); } }",
     "{ hook(); fail(); }",
+    "{ every({ async run() { fail(); } }); hook(); }",
+    "{ every(async () => send({ a: fail() })); hook(); }",
     "{ if (a) b.catch(function () { if (c) { fail(); } }); hook(); }",
   ])("lacks the call in %j", (source) => expect(reachesHook(source)).toBe(false));
 });
