@@ -19,9 +19,15 @@ export function stuckAtOf({ alarm }: Pick<Alarmed, "alarm">): number | null {
 }
 
 /** Contents of files that the vault lacks or has changed: at least so many, and the name of one. */
-export const LostFiles = Type.Object({ count: Count, first: Text });
+export const LostFiles = Type.Object({
+  count: Count,
+  first: Text,
+  /** The host may not read them, and `first` is the error. */
+  isDenied: Type.Optional(Type.Boolean()),
+});
 export type LostFiles = Static<typeof LostFiles>;
 export const LOST_FILES = "stored files are missing or damaged in the vault";
+export const DENIED_FILES = "it may not read stored files";
 
 /** In the alarm of a standby, before the error of the vault. */
 export const UNREADABLE = "it cannot read this record";
@@ -57,8 +63,11 @@ function failureOf(pool: string, program: ProgramReport | undefined): readonly s
   return text === null ? [] : [`${pool}: ${text}. ${COMES_LAST}`];
 }
 
-const lostFilesOf = (pool: string, lost: LostFiles | undefined): readonly string[] =>
-  lost === undefined ? [] : [`${pool}: ${LOST_FILES}: ${lost.count} or more, such as ${lost.first}`];
+function lostFilesOf(pool: string, lost: LostFiles | undefined): readonly string[] {
+  if (lost === undefined) return [];
+  const what = lost.isDenied === true ? `${DENIED_FILES}:` : `${LOST_FILES}: ${lost.count} or more, such as`;
+  return [`${pool}: ${what} ${lost.first}`];
+}
 
 /** Returns all problems that a host reports for its pools, and what delays it. */
 export const alarmsOf = (pools: readonly Alarmed[]): string[] =>

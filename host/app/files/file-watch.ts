@@ -22,6 +22,9 @@ export interface FileWatchOptions {
 }
 
 const GAP_MS = 10_000;
+const MAX_LETTERS = 250;
+/** Unlike other failures of the vault, this one does not pass by itself. */
+export const isDenied = (error: unknown): boolean => /EACCES|EPERM|AccessDenied/.test(reasonOf(error));
 
 export class FileWatch {
   readonly #options: FileWatchOptions;
@@ -29,6 +32,8 @@ export class FileWatch {
   /** Objects that a client could not read, by their SHA-256. A listing does not show changed bytes. */
   readonly #suspects = new Map<string, SizedObject>();
   #lost: readonly SizedObject[] = [];
+  /** Why the last search was not allowed to read; `null`: it was. */
+  #denial: string | null = null;
   #dueMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: FileWatchOptions) {
@@ -38,6 +43,7 @@ export class FileWatch {
 
   /** `null`: none is known. */
   get lost(): LostFiles | null {
+    if (this.#denial !== null) return { count: Math.max(1, this.#lost.length), first: this.#denial, isDenied: true };
     const [first] = this.#lost;
     return first === undefined
       ? null
@@ -57,7 +63,9 @@ export class FileWatch {
     try {
       if (!access.serving) [this.#lost, this.#dueMs] = [[], Number.NEGATIVE_INFINITY];
       else if (await this.#isDue()) await this.#search(signal);
+      this.#denial = null;
     } catch (error) {
+      this.#denial = isDenied(error) ? reasonOf(error).slice(0, MAX_LETTERS) : null;
       // The write probe reports a vault that is away.
       log.debug({ reason: reasonOf(error) }, "the files could not be compared with the vault");
     }
@@ -65,20 +73,21 @@ export class FileWatch {
 
   /** Also after the first sign of a loss, or of a repair. */
   async #isDue(): Promise<boolean> {
-    if (this.#options.clock.monotonicMs() >= this.#dueMs) return true;
+    if (this.#denial !== null || this.#options.clock.monotonicMs() >= this.#dueMs) return true;
     const [first] = this.#lost;
     return first === undefined ? this.#suspects.size > 0 : !(await this.#isLost(first));
   }
 
   async #search(signal: AbortSignal): Promise<void> {
     const { access, vault, clock, log } = this.#options;
-    const { missing, folders } = await vault.findMissing((run) => access.read({ type: "local" }, run), signal);
-    const found = new Map<string, SizedObject>(missing.map((object) => [object.sha256, object]));
+    const found = new Map<string, SizedObject>();
     for (const [sha256, object] of this.#suspects) {
       signal.throwIfAborted();
       if (await this.#isLost(object)) found.set(sha256, object);
       else this.#suspects.delete(sha256);
     }
+    const { missing, folders } = await vault.findMissing((run) => access.read({ type: "local" }, run), signal);
+    for (const object of missing) found.set(object.sha256, object);
     const known = this.#lost.length;
     this.#lost = await this.#stillUsed([...found.values()]);
     this.#dueMs = clock.monotonicMs() + folders * REST_PER_FOLDER_MS;

@@ -32,7 +32,7 @@ import {
   type EntryPage,
 } from "./entry-table.ts";
 import { FileCleaner } from "./file-cleaner.ts";
-import { FileWatch } from "./file-watch.ts";
+import { FileWatch, isDenied } from "./file-watch.ts";
 import type { BlobStore } from "./blob-store.ts";
 import {
   MAX_FILE_BYTES,
@@ -178,7 +178,7 @@ export class PoolFiles implements Files {
     try {
       yield* this.#options.vault.read(part, range);
     } catch (error) {
-      if (isHotspareError(error) && error.code === "HS_FILE_DAMAGED") this.watch.suspect(part);
+      if (isHotspareError(error) && (error.code === "HS_FILE_DAMAGED" || isDenied(error))) this.watch.suspect(part);
       throw error;
     }
   }

@@ -1,6 +1,6 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
-import { LOST_FILES, OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
+import { DENIED_FILES, LOST_FILES, OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
 import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
@@ -100,10 +100,14 @@ const historyLines = (id: string, alarms: readonly string[]): readonly FindingLi
 const LOST_FILES_CURE =
   "hotspare vault verify names them. Copy them from another copy of the vault, or store the same files again, or delete them; see docs/errors.md, HS_FILE_DAMAGED";
 
+const DENIED_FILES_CURE =
+  "give the user of the hosts all files of that pool in the vault, or its credentials the right to read them. The host goes on by itself";
+
 const lostFileLines = (alarms: readonly string[]): readonly FindingLine[] =>
-  alarms.flatMap((alarm) =>
-    alarm.includes(LOST_FILES) ? [lastingError("pools", `pool ${alarm}`, LOST_FILES_CURE)] : [],
-  );
+  alarms.flatMap((alarm) => {
+    if (alarm.includes(DENIED_FILES)) return [lastingError("pools", `pool ${alarm}`, DENIED_FILES_CURE)];
+    return alarm.includes(LOST_FILES) ? [lastingError("pools", `pool ${alarm}`, LOST_FILES_CURE)] : [];
+  });
 
 const UNTRIED_CURE =
   "give that machine what the trial lacked: room on its disk, or memory if the trial was killed. Then restart that host, which tries again at once. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";

@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { PART_BYTES } from "../../../../host/app/files/split-stream.ts";
+import { HotspareError } from "../../../../shared/errors.ts";
 import type { Sha256 } from "../../../../shared/ids.ts";
 import { epoch } from "../../../../shared/position.ts";
 import { contentName } from "../../../../shared/vault/layout.ts";
@@ -171,6 +172,18 @@ describe("the primary reports a lost content", () => {
     for (const object of await pool.objects()) await pool.vault.remove(contentName(POOL, object));
     await pool.pass(GRACE_MS);
     expect(pool.files.watch.lost?.count).toBe(520);
+  });
+
+  test.for(["get", "list"] as const)("as denied, while the vault forbids %s", async (call) => {
+    await pool.store("a", text("precious"));
+    const error = new HotspareError("HS_VAULT_IO", { action: call, name: "a", reason: "EACCES" });
+    const denial = vi.spyOn(pool.vault, call).mockRejectedValue(error);
+    await pool.bytesOf("a").catch(() => null);
+    await pool.pass(GRACE_MS);
+    expect(pool.files.watch.lost).toEqual({ count: 1, first: error.message, isDenied: true });
+    denial.mockRestore();
+    await pool.pass(GRACE_MS);
+    expect(pool.files.watch.lost).toBeNull();
   });
 
   test("not after a single bad read", async () => {
