@@ -2,6 +2,7 @@
 import type { Clock } from "../../../shared/clock.ts";
 import { isHotspareError, type HotspareError } from "../../../shared/errors.ts";
 import type { Log } from "../../../shared/log.ts";
+import { isDenied } from "./file-watch.ts";
 
 const IN_A_ROW = 3;
 /** Without further files nobody knows whether the cause has gone. */
@@ -22,7 +23,7 @@ export class RefusedFiles {
   get reason(): HotspareError | null {
     if (this.#last === null) return null;
     const { error, count, atMs } = this.#last;
-    return count >= IN_A_ROW && this.#clock.monotonicMs() - atMs < KNOWN_MS ? error : null;
+    return (count >= IN_A_ROW || isDenied(error)) && this.#clock.monotonicMs() - atMs < KNOWN_MS ? error : null;
   }
 
   stored(): void {

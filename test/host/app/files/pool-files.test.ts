@@ -80,6 +80,13 @@ describe("the content of a file", () => {
     expect(pool.files.refused.reason).toBeNull();
   });
 
+  test("counts as refused at once if rights are missing, because the pool of a server soon moves on", async () => {
+    const error = new HotspareError("HS_VAULT_IO", { action: "make", name: "a", reason: "EACCES" });
+    vi.spyOn(pool.vault, "put").mockResolvedValue({ type: "refused", error });
+    await expect(pool.store("a", text("x"))).rejects.toBe(error);
+    expect(pool.files.refused.reason).toBe(error);
+  });
+
   test("is refused while the vault is full, and accepted later", async () => {
     pool.vault.once("put", { type: "ENOSPC" });
     await expect(pool.store("a", text("x"))).rejects.toMatchObject({ code: "HS_VAULT_FULL" });
