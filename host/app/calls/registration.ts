@@ -6,7 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Clock } from "../../../shared/clock.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import { abortedPlaces } from "../../../shared/runtime/application-place.ts";
-import type { Slip } from "./pool-calls.ts";
+import { OWN_CODE, type Slip } from "./pool-calls.ts";
 import { restOfFunction } from "./source-text.ts";
 
 const LIMIT_MS = 30_000;
@@ -26,11 +26,11 @@ export class Registration {
   }
 
   /** Call it for each failure outside of requests that nobody handles. @throws that of a late set-up, which ends the process */
-  hear({ isAwaited, failure }: Slip): void {
+  hear({ isAwaited, failure, call, place }: Slip): void {
     // No set-up follows a call of the pool that nobody awaits.
     if (isAwaited !== true || failure === null) return;
     if (!this.#isOver) this.#failure ??= failure;
-    else if (this.#isOfSetUp(failure.error)) throw failure.error;
+    else if (this.#isOfSetUp(failure.error, call === OWN_CODE ? null : place)) throw failure.error;
   }
 
   /** @throws what `registering` or a function without `await` has thrown; an error after the time limit */
@@ -50,8 +50,9 @@ export class Registration {
   }
 
   /** A function that failed on its way to a hook would also have ended the process if it had come so far. */
-  #isOfSetUp(error: unknown): boolean {
+  #isOfSetUp(error: unknown, placeOfCall: string | null): boolean {
     if (TOO_LATE.test(String((error as NodeJS.ErrnoException | null)?.code))) return true;
-    return this.#isEarly() && abortedPlaces(error).some((place) => SETS_UP.test(restOfFunction(place)));
+    const places = placeOfCall === null ? abortedPlaces(error) : [placeOfCall];
+    return this.#isEarly() && places.some((place) => SETS_UP.test(restOfFunction(place)));
   }
 }

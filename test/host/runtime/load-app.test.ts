@@ -80,6 +80,7 @@ describe("loading an application", () => {
       "fails later on its way to a hook",
       'await app.ready(); await process.getBuiltinModule("fs/promises").readFile("/no/secret"); app.addHook("onRequest", async () => {})',
     ],
+    ["fails later in a write", 'await app.ready(); await pool.write(null, (db) => db.exec("no")); app.addHook()'],
     ["comes too late", 'await app.ready(); app.addHook("onRequest", async () => {})'],
   ])("serves no application whose set-up without await %s", async (_, body) => {
     const app = file(
