@@ -69,6 +69,9 @@ export const backupName = ({ to, pools }: BackupConfig): string => sha256(`${to}
 /** Returns a divisor of `every`, so that the host looks whenever a copy is due. */
 const lookMsOf = ({ everyMs }: BackupConfig): number => Math.floor(everyMs / Math.ceil(everyMs / LOOK_MS));
 
+/** The alarm must end soon after a repair, but a large pool must not be restored all the time. */
+const gapAfterFailure = (tookMs: number): number => Math.min(PROOF_MS, Math.max(FIRST_PROOF_MS, 10 * tookMs));
+
 function isDue({ triedMs, problem }: Kept, backup: BackupConfig, nowMs: number): boolean {
   const gapMs = problem === null ? backup.everyMs : Math.min(backup.everyMs, RETRY_MS);
   return nowMs - triedMs >= gapMs - lookMsOf(backup) / 2;
@@ -184,7 +187,7 @@ export class BackupKeeper {
       const endedMs = clock.monotonicMs();
       const tookMs = endedMs - beganMs;
       kept.proof = { endedMs, tookMs, problem };
-      kept.proofDueMs = endedMs + PROOF_MS;
+      kept.proofDueMs = endedMs + (problem === null ? PROOF_MS : gapAfterFailure(tookMs));
       if (problem === null)
         log.info({ pool, to: kept.to, slot: claim.slot, tookMs }, "the backup was restored on trial");
       else log.error({ pool, to: kept.to, reason: problem }, "the backup cannot be restored");

@@ -82,7 +82,11 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
   ["but a later fence refers to it", () => LOST_FENCE_CURE],
 ];
 
+const UNRESTORABLE_CURE =
+  "if the host lacked room or did not reach the backup, repair that; it tries again by itself. Otherwise run hotspare vault verify, and repair what it names. Then write another empty folder or prefix into backup[].to, and restart the hosts one after the other. Keep the old backup for its past";
+
 /** Returns what to do about a backup that failed or is old. */
-export const lateBackupCure = ({ pool, problem }: BackupStatus): string =>
+export const lateBackupCure = ({ pool, problem, proof }: BackupStatus): string =>
   CURES.find(([words]) => problem?.includes(words))?.[1](pool) ??
+  (problem === null && proof?.problem ? UNRESTORABLE_CURE : null) ??
   "check whether the disk is mounted and has room, or whether hosts reach the bucket. Copying goes on by itself then; see docs/backup.md";

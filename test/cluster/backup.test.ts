@@ -15,7 +15,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
-import { proveBackup } from "../../host/backup/prove-backup.ts";
+import { proveBackup, type ProofOptions } from "../../host/backup/prove-backup.ts";
+import { lateBackupCure } from "../../proxy/status/backup-status.ts";
+import { sha256 } from "../../shared/hash.ts";
 import { parsePoolId, type Sha256 } from "../../shared/ids.ts";
 import { slot } from "../../shared/position.ts";
 import type { HostStatusFile } from "../../shared/wire/host-status.ts";
@@ -121,8 +123,37 @@ function readWithoutConfiguration(cwd: string, from: readonly string[], ids: rea
   expect(hotspare("restore", "--to", "b.db", "--config", "mistyped.yaml").stderr).toContain("mistyped.yaml");
 }
 
+test("a restore on trial finds a file that the backup has lost, and a backup in a new place has it again", async () => {
+  const { nodes, copy } = await backedUpCluster();
+  expect((await fetch(`${nodes.url()}/spaces/load/files/cat.txt`, { method: "PUT", body: "miaow" })).ok).toBe(true);
+  const proof = await prove(nodes, copy);
+  const names = readdirSync(copy, { recursive: true, encoding: "utf8" });
+  for (const name of names.filter((one) => one.includes(sha256("miaow")))) rmSync(join(copy, name));
+  const problem = await proveBackup(proof);
+  expect(problem).toMatch(/^it lacks contents of files.*belongs to the file "cat.txt"/);
+
+  const status = {
+    pool: "main",
+    to: copy,
+    ageMs: 0,
+    isLate: true,
+    problem: null,
+    proof: { ageMs: 0, tookMs: 0, problem },
+  };
+  expect(lateBackupCure(status)).toMatch(/vault verify.*another empty folder.*restart the hosts/);
+  await nodes.command("vault", "verify");
+  mkdirSync(join(nodes.folder, "second"));
+  writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replace("./copy", "./second"));
+  for (const host of nodes.hosts.keys()) {
+    await nodes.signal(host, "SIGTERM");
+    nodes.start(host);
+    await nodes.served();
+  }
+  await prove(nodes, join(nodes.folder, "second"));
+});
+
 /** Restores the backup up to a record at which the hosts have computed the hash of their state. */
-async function prove(nodes: Nodes, copy: string): Promise<void> {
+async function prove(nodes: Nodes, copy: string): Promise<ProofOptions> {
   const pool = parsePoolId("main");
   await nodes.command("checkpoint");
   const newestClaim = async () => {
@@ -147,6 +178,7 @@ async function prove(nodes: Nodes, copy: string): Promise<void> {
     everyMs: 1000,
   });
   expect(await proveBackup({ ...proof, stateHash: "0".repeat(64) as Sha256 })).toMatch(/^the restored state differs/);
+  return { ...proof, stateHash: claim.hash as Sha256 };
 }
 
 /** Searches all files of the backup. */

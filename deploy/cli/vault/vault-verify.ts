@@ -1,4 +1,5 @@
 /** `hotspare vault verify`: reads and verifies everything in the vault. */
+import { tmpdir } from "node:os";
 import type { Command } from "commander";
 import {
   withConfig,
@@ -14,7 +15,7 @@ import { LineVault } from "../../../host/backup/line-vault.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { missingContents } from "../vault-reader/missing-contents.ts";
+import { missingContents } from "../../../host/backup/missing-contents.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { backupPlaceOf, configIfNeeded, keyOption, withBackup } from "../vault-reader/open-backup.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
@@ -53,7 +54,7 @@ async function run(options: VerifyOptions, context: CommandContext): Promise<voi
   const progress = (...step: readonly [string, number, number]): void => spinner.progress(...step);
   const verify: Verify = (vault, pool) => {
     const findMissing = (): ReturnType<typeof missingContents> =>
-      missingContents({ vault, pool, progress, clock: context.clock }).catch((error: unknown) => {
+      missingContents({ vault, pool, progress, clock: context.clock, temporary: tmpdir() }).catch((error: unknown) => {
         // The vault may be intact, and scripts rely on the exit code for that.
         context.warn(
           `pool ${pool} was not checked for missing files, which needs room for its state in TMPDIR: ${reasonOf(error)}`,

@@ -21,7 +21,7 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   const backup = { to: "/mnt/backup", everyMs, keepMs: 1, pools: null, key: null };
   const other = { tick: 0, role: "standby", isAlive: true, backups: [backupName(backup)] };
   const claim = { slot: 5, hash: "0".repeat(64) };
-  const proofs: (() => void)[] = [];
+  const proofs: ((problem?: string) => void)[] = [];
   const place = { isFull: false, hangs: false, isVaultAway: false };
   const tryVault = async (): Promise<void> => {
     if (place.isVaultAway) throw new Error("The vault failed to read a name");
@@ -46,7 +46,7 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
     },
     tryVault,
     open: () => ({ copy, stop: () => undefined }),
-    prove: () => new Promise((resolve) => proofs.push(() => resolve(null))),
+    prove: () => new Promise((resolve) => proofs.push((problem) => resolve(problem ?? null))),
     tell: (backups) => (told = backups),
     clock,
     log: silentLog,
@@ -124,6 +124,21 @@ test("a restore on trial that takes long does not delay the next copies", async 
   proofs[0]?.();
   await clock.pass(EVERY_MS);
   expect(told()).toMatchObject([{ problem: null, proof: { problem: null } }]);
+  keeper.stop();
+});
+
+test("a host repeats a failed restore on trial soon, so that the alarm ends after a repair", async () => {
+  const { keeper, clock, other, proofs, told } = keeperOf("standby");
+  other.role = "primary";
+  await clock.pass(11 * EVERY_MS);
+  proofs[0]?.("the bucket is away");
+  await clock.pass(EVERY_MS);
+  expect(told()).toMatchObject([{ proof: { problem: "the bucket is away" } }]);
+  await clock.pass(11 * EVERY_MS);
+  proofs[1]?.();
+  await clock.pass(60 * EVERY_MS);
+  expect(told()).toMatchObject([{ proof: { problem: null } }]);
+  expect(proofs).toHaveLength(2);
   keeper.stop();
 });
 

@@ -1,19 +1,21 @@
 /** Finds contents of files that the newest state of a pool uses and the vault lacks. Only the state knows them, so it is restored. */
 import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { entryUsing } from "../../../host/app/files/content-table.ts";
-import { fileTables } from "../../../host/app/files/file-tables.ts";
-import { findMissingObjects } from "../../../host/app/files/missing-objects.ts";
-import { followHistory, type FollowOptions } from "../../../host/backup/follow-history.ts";
-import { partsAfter } from "../../../host/program/tables/program-parts.ts";
-import { openStore } from "../../../host/store/sqlite-store.ts";
-import type { Store } from "../../../host/store/store.ts";
-import { HotspareError } from "../../../shared/errors.ts";
-import type { Sha256 } from "../../../shared/ids.ts";
-import { contentName } from "../../../shared/vault/layout.ts";
+import { entryUsing } from "../app/files/content-table.ts";
+import { fileTables } from "../app/files/file-tables.ts";
+import { findMissingObjects } from "../app/files/missing-objects.ts";
+import { followHistory, type FollowOptions } from "./follow-history.ts";
+import { partsAfter } from "../program/tables/program-parts.ts";
+import { openStore } from "../store/sqlite-store.ts";
+import type { Store } from "../store/store.ts";
+import { HotspareError } from "../../shared/errors.ts";
+import type { Sha256 } from "../../shared/ids.ts";
+import { contentName } from "../../shared/vault/layout.ts";
 
-type Source = Omit<FollowOptions, "folder" | "goal">;
+interface Source extends Omit<FollowOptions, "folder" | "goal"> {
+  /** The local folder below which the state is restored. */
+  readonly temporary: string;
+}
 
 /** Number of contents whose file is named. Each takes a pass over all entries. */
 const NAMED = 100;
@@ -27,14 +29,19 @@ export async function missingContents(source: Source): Promise<readonly Hotspare
 }
 
 async function search(source: Source): Promise<ReadonlyMap<string, HotspareError>> {
-  const folder = mkdtempSync(join(tmpdir(), "hotspare-verify-"));
+  const folder = mkdtempSync(join(source.temporary, "hotspare-verify-"));
   try {
     const { file } = await followHistory({ ...source, folder, goal: null });
-    const store = openStore({ file, pool: source.pool });
-    return await missingIn(store, source).finally(() => store.close());
+    return await missingInState(file, source);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/** Returns an error for each name that the restored state in `file` uses and the vault lacks. @throws errors of the vault */
+export async function missingInState(file: string, source: Source): Promise<ReadonlyMap<string, HotspareError>> {
+  const store = openStore({ file, pool: source.pool });
+  return await missingIn(store, source).finally(() => store.close());
 }
 
 async function missingIn(store: Store, { vault, pool }: Source): Promise<ReadonlyMap<string, HotspareError>> {
