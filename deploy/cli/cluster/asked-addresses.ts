@@ -27,18 +27,23 @@ export async function askedAddresses(
 ): Promise<readonly ClusterAddress[]> {
   const configured = floatingAddresses(config);
   if (configured.length === 0) return known;
-  const answers = await Promise.all(config.proxies.map((proxy) => ask(proxy, query)));
+  const answers = await Promise.all(
+    config.proxies.map(async (proxy) => answersIn((await metricsOf(proxy, query)) ?? "", proxy.id)),
+  );
   return withAnswers(known, configured, answers.flat());
 }
 
-async function ask({ id, gossip }: ProxyConfig, { sockets, clock }: AddressQuery): Promise<readonly AddressAnswer[]> {
-  const answer = await askNode({ address: gossip, path: "/metrics", sockets, clock, timeoutMs: TIMEOUT_MS });
-  return answer.type === "answered" ? answersIn(answer.body.toString("utf8"), id) : [];
+/** Returns the metrics at the gossip address of a proxy; `null`: that proxy does not answer there. */
+export async function metricsOf(
+  { id, gossip }: Pick<ProxyConfig, "id" | "gossip">,
+  query: AddressQuery,
+): Promise<string | null> {
+  const answer = await askNode({ ...query, address: gossip, path: "/metrics", timeoutMs: TIMEOUT_MS });
+  const metrics = answer.type === "answered" ? answer.body.toString("utf8") : "";
+  return metrics.includes(`\nhotspare_proxy_info{proxy="${id}"} 1\n`) ? metrics : null;
 }
 
-/** Returns nothing if another proxy answered. */
 function answersIn(metrics: string, proxy: string): readonly AddressAnswer[] {
-  if (!metrics.includes(`\nhotspare_proxy_info{proxy="${proxy}"} 1\n`)) return [];
   const figures = [...metrics.matchAll(FIGURE)].map(([, name, address = "", value]) => ({ name, address, value }));
   const isSo = (name: string, address: string): boolean =>
     figures.some((figure) => figure.name === name && figure.address === address && figure.value === "1");

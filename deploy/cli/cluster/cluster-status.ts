@@ -8,7 +8,7 @@ import { effectiveConfig } from "../../../shared/live-config/effective-config.ts
 import type { NodeSockets } from "../../../shared/net/sockets.ts";
 import { releaseName } from "../../../shared/wire/release-name.ts";
 import { clusterAddresses, type ClusterAddress } from "../../../proxy/status/address-view.ts";
-import { askedAddresses } from "./asked-addresses.ts";
+import { askedAddresses, metricsOf } from "./asked-addresses.ts";
 import { askJson } from "./ask-json.ts";
 import { differenceText, heardView, mergedView } from "./merged-view.ts";
 import { nodesOnThisMachine, thisMachine } from "./nodes-on-this-machine.ts";
@@ -95,7 +95,11 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
   );
   const unheard = answers.flatMap(({ id, view }) => (view === null ? [id] : []));
   const hidden = await hiddenProxies(config, unheard, asking);
-  const asked = answers.map((one) => ({ ...one, reason: hidden.get(one.id) ?? one.reason }));
+  const refusing = answers.flatMap(({ id, reason }) =>
+    !hidden.has(id) && reason?.includes("ECONNREFUSED") ? [id] : [],
+  );
+  const moved = await movedProxies(config, refusing, asking);
+  const asked = answers.map((one) => ({ ...one, reason: hidden.get(one.id) ?? moved.get(one.id) ?? one.reason }));
   const views = asked.flatMap(({ view }) => view ?? []);
   const chosen =
     mergedView(asked.flatMap(({ id, view }) => (view === null ? [] : [{ id, view }]))) ??
@@ -121,6 +125,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
         ...(view
           ? { health: "up", agrees: sameView(view, chosen), reason }
           : heardOf(id, chosen, reason ?? "", hidden.has(id) || isUntrusted)),
+        ...(moved.has(id) && { health: "up" }),
         differs: differenceText(seen, chosen),
         unreached: seen.hosts.flatMap((host) => (host.health === "down" ? [host.id] : [])),
         clockOffsetMs,
@@ -203,6 +208,21 @@ export async function hiddenProxies(
         `its admin address ${formatAddress(admin)}${isWildcard(admin) ? ", as commands dial it," : ""} ${ONLY_THERE}`,
       ]),
   );
+}
+
+/** Returns a remark on each of these proxies that runs all the same. A proxy keeps its `admin` address until it restarts. */
+async function movedProxies(
+  config: Config,
+  refusing: readonly string[],
+  { sockets, clock }: StatusQuery,
+): Promise<ReadonlyMap<string, string>> {
+  const remarks = new Map<string, string>();
+  const ask = async (proxy: Config["proxies"][number]): Promise<void> => {
+    if ((await metricsOf(proxy, { sockets: sockets.control, clock })) !== null)
+      remarks.set(proxy.id, `it runs, but not at the admin address of this file, ${formatAddress(proxy.admin)}`);
+  };
+  await Promise.all(config.proxies.filter(({ id }) => refusing.includes(id)).map(ask));
+  return remarks;
 }
 
 const entryOf = ({ proxies = [] }: View, proxy: string) => proxies.find(({ id }) => id === proxy);

@@ -14,6 +14,7 @@ import { awayText } from "../../../deploy/cli/vault-reader/unconfigured-text.ts"
 import { systemClock } from "../../../shared/system-clock.ts";
 import { Authority } from "../../certificates.ts";
 import { WallClocks } from "../../chaos/wall-clocks.ts";
+import { freePorts } from "../../cluster/free-ports.ts";
 import { Nodes, ON_LOOPBACK } from "../../cluster/nodes.ts";
 import { describeWith } from "../../faults/requirement.ts";
 import { until } from "../../until.ts";
@@ -185,6 +186,20 @@ describe("the doctor's first advice helps when", () => {
     const mends = (await findingsAt("host-b")).filter(({ level }) => level !== "ok").map(({ mend }) => mend);
     expect(mends.filter((mend) => mend.startsWith("restart "))).toEqual([]);
     await follow("host-b", /could not start: .*proxies\[\]\.admin/);
+  });
+
+  test("the admin addresses were changed in the file, and the proxies still run with the old ones", async () => {
+    const file = nodes.configOf("host-b");
+    const [before, ports] = [readFileSync(file, "utf8"), await freePorts(2)];
+    writeFileSync(
+      file,
+      before.replaceAll(/(?<=admin: "127.0.0.1:)\d+/g, () => String(ports.pop())),
+    );
+    const { out } = await hotspare(["status", "--config", file], { clock: systemClock });
+    writeFileSync(file, before);
+    for (const proxy of ["proxy-1", "proxy-2"])
+      expect(out).toMatch(new RegExp(`${proxy} +up .*it runs, but not at the admin`));
+    await contentAt("host-b");
   });
 
   test("the id of a pool was changed, so that it is empty", async () => {
