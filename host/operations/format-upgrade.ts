@@ -11,6 +11,7 @@ import type { Head } from "../../shared/formats/journal/head.ts";
 import { FIRST_FORMATS, RECORD_FORMATS, rangeOf } from "../../shared/formats/journal/record-versions.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Answer, Request } from "../../shared/wire/messages.ts";
+import { releaseOf } from "../../shared/wire/release-name.ts";
 import type { HostReport } from "../../shared/wire/reports.ts";
 import { probePrimary, type HeartbeatSender } from "../voting/primary-probe.ts";
 
@@ -74,13 +75,11 @@ export class FormatUpgrade {
 }
 
 /** Returns why the host cannot read records of that version; `null`: it can. */
-export function unreadableReason(
-  { host, version, formats }: Pick<HostReport, "host" | "version" | "formats">,
-  to: number,
-): string | null {
+export function unreadableReason(report: Pick<HostReport, "host" | "version" | "formats">, to: number): string | null {
+  const { host, formats } = report;
   const reads = formats?.records ?? FIRST_FORMATS;
   if (reads.min <= to && to <= reads.max) return null;
-  return `${host} (Hotspare ${version}) reads records of version ${rangeOf(reads)}, not ${to}: update it first`;
+  return `${host} (Hotspare ${releaseOf(report)}) reads records of version ${rangeOf(reads)}, not ${to}: update it first`;
 }
 
 /** Returns advice about an unreachable host. One that operators took offline may come back, too. */

@@ -100,6 +100,8 @@ describe.each([
   ["proxies first", [updateProxies, updateHosts]],
 ])("a released cluster updated %s", (_, parts) => {
   test("answers every request, and does each once", async () => {
+    const early = await nodes.commandIn(TODAY, "upgrade", "finish").catch(String);
+    for (const host of HOSTS) expect(early).toContain(`${host} (Hotspare 0.1.0 (first)) reads records of version 1`);
     for (const part of parts) await part();
     expect(await nodes.commandIn(TODAY, "upgrade", "finish")).toContain("is written in version 2 from slot");
     await clients.stop();

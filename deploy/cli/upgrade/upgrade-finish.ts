@@ -41,10 +41,14 @@ async function run(client: ClusterClient, options: FinishOptions, { print }: Com
   const wanted = await wantedPools(client);
   const finished: Finished[] = [];
   for (const pool of options.pool === undefined ? wanted : [choosePool(client.config, options.pool)]) {
-    const one = await askPrimary(client, { pool, snapshot: await client.snapshot() }, async ({ host, report }) => {
+    const snapshot = await client.snapshot();
+    const one = await askPrimary(client, { pool, snapshot }, async ({ host, report }) => {
       // An old primary knows no newer version than its own, and would call the upgrade finished.
       const reason = unreadableReason(report, RECORD_FORMATS.max);
-      if (reason !== null) throw new HotspareError("HS_UPGRADE_WAITS", { reason });
+      if (reason !== null) {
+        const reasons = new Set([reason, ...unreadableReasons(snapshot)]);
+        throw new HotspareError("HS_UPGRADE_WAITS", { reason: [...reasons].join("; ") });
+      }
       const body = { pool, dryRun: options.dryRun ?? false };
       const answer = await client.send("finish-upgrade", { id: host.id, address: host.control }, body, TIMEOUT_MS);
       return { pool, host: host.id, ...answer };
@@ -59,6 +63,9 @@ async function run(client: ClusterClient, options: FinishOptions, { print }: Com
     throw new HotspareError("HS_UPGRADE_WAITS", { reason: older.join("; ") });
   if (!options.json) for (const line of older) print(line);
 }
+
+const unreadableReasons = ({ hosts }: ClusterSnapshot): readonly string[] =>
+  hosts.flatMap(({ report }) => (report && unreadableReason(report, RECORD_FORMATS.max)) ?? []);
 
 /** Two releases may share a record version. Nothing then shuts the older one out, and nothing above names it. */
 const olderPrograms = ({ hosts }: ClusterSnapshot): readonly string[] =>

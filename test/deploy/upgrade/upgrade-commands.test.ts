@@ -216,7 +216,7 @@ describe("upgrade finish", () => {
       const { code, err } = await run("finish", ...options);
       expect(code).toBe(69);
       expect(err).toContain(
-        `${HOST} (Hotspare 0.1.0) reads records of version 1, not ${RECORD_FORMATS.max}: update it`,
+        `${HOST} (Hotspare 0.1.0 (first)) reads records of version 1, not ${RECORD_FORMATS.max}: update it`,
       );
       expect(asked).toEqual([]);
     },

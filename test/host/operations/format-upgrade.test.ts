@@ -93,7 +93,7 @@ describe("the completion of an upgrade", () => {
     [
       "a host that was not updated",
       { "host-b": OLD, "host-c": NEW },
-      "host-b (Hotspare 0.1.0) reads records of version 1",
+      "host-b (Hotspare 0.1.0 (first)) reads records of version 1",
     ],
     [
       "a host that is too old to say what it reads",
