@@ -244,8 +244,8 @@ class ProxyNode {
 
   /** For the graphs of the page, so only where there is one. */
   #measure(): void {
-    const onStatus = attentionOf((event) => this.#publish(event));
-    const parts = { status: () => this.status(), metrics: () => this.#traffic.metrics(), onStatus };
+    const attention = attentionOf((event) => this.#publish(event));
+    const parts = { status: () => this.status(), metrics: () => this.#traffic.metrics(), attention };
     this.#run(measureDay(this.#day, { clock: this.#options.clock, signal: this.#stopping.signal, ...parts }));
   }
 

@@ -2,6 +2,7 @@
 import type { Registry } from "prom-client";
 import { rest, type Clock } from "../../shared/clock.ts";
 import { isKnownLag, SAMPLE_MS, type DayHistory, type Measured } from "./day-history.ts";
+import type { Attention } from "./findings/attention-of.ts";
 import type { ProxyStatus } from "./proxy-status.ts";
 
 export interface MeasureOptions {
@@ -10,8 +11,7 @@ export interface MeasureOptions {
   readonly status: () => ProxyStatus;
   /** The metrics of all processes that carry requests. */
   readonly metrics: () => Promise<Registry>;
-  /** Called with each status that was measured. */
-  readonly onStatus: (status: ProxyStatus) => void;
+  readonly attention: Attention;
 }
 
 /** Each count asks all workers for their metrics. */
@@ -25,11 +25,12 @@ export async function measureDay(history: DayHistory, options: MeasureOptions): 
     const register = await metrics();
     history.count({ atMs: clock.monotonicMs(), requests: await sumOf(register, REQUESTS) });
     if (counts % (SAMPLE_MS / COUNT_MS) === 0) history.add(await measure(register, options));
+    else options.attention.glance(options.status);
     await rest(clock, COUNT_MS, signal).catch(() => undefined);
   }
 }
 
-async function measure(register: Registry, { clock, status, onStatus }: MeasureOptions): Promise<Measured> {
+async function measure(register: Registry, { clock, status, attention }: MeasureOptions): Promise<Measured> {
   const [requests, refused, unanswered] = await Promise.all([
     sumOf(register, REQUESTS),
     sumOf(register, REQUESTS, ({ status }) => Number(status) >= 500),
@@ -37,7 +38,7 @@ async function measure(register: Registry, { clock, status, onStatus }: MeasureO
   ]);
   const failures = refused + unanswered;
   const now = status();
-  onStatus(now);
+  attention.look(now);
   const { hosts, pools } = now;
   const writes = hosts.flatMap(({ vault, health }) => (vault?.ok && health === "up" ? (vault.latencyMs ?? []) : []));
   const lags = pools.flatMap(({ standbys }) => standbys.map(({ lagMs }) => lagMs)).filter(isKnownLag);

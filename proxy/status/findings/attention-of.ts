@@ -6,17 +6,38 @@ import type { ChangeEvent } from "../../core/change-events.ts";
 import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
 
-/** Returns a function for the status of each minute. */
-export function attentionOf(publish: (event: ChangeEvent) => void): (status: ProxyStatus) => void {
+export interface Attention {
+  /** Takes the status of each minute. */
+  readonly look: (status: ProxyStatus) => void;
+  /** Call it in between, so that two short troubles a minute apart do not count as one that lasts. */
+  readonly glance: (status: () => ProxyStatus) => void;
+}
+
+const needs = (status: ProxyStatus): ReadonlyMap<string, string> =>
+  new Map(
+    findings(status)
+      .filter(({ tone, hasEvents }) => tone !== "ok" && hasEvents !== true)
+      .map(({ headline, detail }) => [headline, detail]),
+  );
+
+export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
   /** What the last status showed, and whether it was told. */
   let known: ReadonlyMap<string, boolean> = new Map();
-  return (status) => {
-    const found = findings(status).filter(({ tone, hasEvents }) => tone !== "ok" && hasEvents !== true);
-    const before = known;
-    known = new Map(found.map(({ headline }) => [headline, before.has(headline)]));
-    for (const { headline, detail } of found)
-      if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
-    for (const [headline, isTold] of before)
-      if (isTold && !known.has(headline)) publish({ type: "attention", headline, detail: "", isOver: true });
+  return {
+    look: (status) => {
+      const found = needs(status);
+      const before = known;
+      known = new Map([...found.keys()].map((headline) => [headline, before.has(headline)]));
+      for (const [headline, detail] of found)
+        if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
+      for (const [headline, isTold] of before)
+        if (isTold && !known.has(headline)) publish({ type: "attention", headline, detail: "", isOver: true });
+    },
+    glance: (status) => {
+      // With many pools a status is a long task.
+      if ([...known.values()].every((isTold) => isTold)) return;
+      const found = needs(status());
+      known = new Map([...known].filter(([headline, isTold]) => isTold || found.has(headline)));
+    },
   };
 }

@@ -7,7 +7,7 @@ import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";
 
 const told: ChangeEvent[] = [];
-const look = attentionOf((event) => told.push(event));
+const { look, glance } = attentionOf((event) => told.push(event));
 const next = (status: ReturnType<typeof statusOf>): readonly ChangeEvent[] => {
   look(status);
   return told.splice(0);
@@ -34,4 +34,15 @@ test("a backup that fails for a minute is told once, and when it works again; wh
 test("a host that is down is not told a second time", () => {
   const down = statusOf(followed().dead(C));
   expect([next(down), next(down), next(down)]).toEqual([[], [], []]);
+});
+
+test("two short troubles a minute apart are not told as one that lasts", () => {
+  const well = statusOf(followed());
+  const bad = { ...well, backups: [{ pool: "main", to: "/mnt/b", ageMs: 1000, problem: "EROFS", isLate: true }] };
+  next(well);
+  expect(next(bad)).toEqual([]);
+  glance(() => well);
+  expect(next(bad)).toEqual([]);
+  glance(() => bad);
+  expect(next(bad)).toMatchObject([{ type: "attention", isOver: false }]);
 });
