@@ -30,25 +30,32 @@ test("status and doctor name the file and its error, and give no other advice", 
   }
 });
 
-test("the log begins with the sentence about a file of jobs without an export, not with a line of Hotspare", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "hotspare-worker-"));
-  const module = join(folder, "jobs.mjs");
-  writeFileSync(module, "export const jobs = {};\n");
-  const nodes = await Nodes.make({
-    hosts: 1,
-    extra: `pools: [{ id: main, app: ${APP}, workers: { module: ${module} } }]`,
-  });
-  try {
-    nodes.startAll();
-    const printed = (): string | undefined =>
-      nodes
-        .log("host-a")
-        .split("\n")
-        .find((line) => line.includes('"program":true'));
-    await until(() => printed() !== undefined);
-    expect(printed()).toContain(`Error: ${module} has no default export`);
-  } finally {
-    await nodes.end();
-    rmSync(folder, { recursive: true });
-  }
-});
+test.for([
+  ["without an export", "export const jobs = {};\n", /Error: \S+jobs.mjs has no default export/],
+  ["with a syntax error", "\nexport default (;\n", /SyntaxError: .*jobs.mjs:2/],
+  ["that is missing", null, /Error: the worker \S+jobs.mjs does not exist/],
+] as const)(
+  "the log begins with the sentence about a file of jobs %s, not with a line of Hotspare",
+  async ([, text, sentence]) => {
+    const folder = mkdtempSync(join(tmpdir(), "hotspare-worker-"));
+    const module = join(folder, "jobs.mjs");
+    if (text !== null) writeFileSync(module, text);
+    const nodes = await Nodes.make({
+      hosts: 1,
+      extra: `pools: [{ id: main, app: ${APP}, workers: { module: ${module} } }]`,
+    });
+    try {
+      nodes.startAll();
+      const printed = (): string | undefined =>
+        nodes
+          .log("host-a")
+          .split("\n")
+          .find((line) => line.includes('"program":true'));
+      await until(() => printed() !== undefined);
+      expect(printed()).toMatch(sentence);
+    } finally {
+      await nodes.end();
+      rmSync(folder, { recursive: true });
+    }
+  },
+);

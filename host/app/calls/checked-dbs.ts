@@ -8,6 +8,7 @@ import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { InnerPromises } from "./inner-promises.ts";
 import type { SlipLog } from "./slip-log.ts";
+import { dropsStatement } from "./source-text.ts";
 import { noteError } from "./unhandled-failures.ts";
 
 export interface DbUse {
@@ -27,6 +28,8 @@ interface Call {
   isOver: boolean;
   /** Whether a statement of it may have inserted a row. */
   hasInserted: boolean;
+  /** Statements that it has prepared and not run. */
+  unused: number;
   /** Whether the log has an error of its promises. */
   isTold: boolean;
   /** `null`: there is no reason to watch them. */
@@ -75,6 +78,7 @@ export class CheckedDbs {
       request: use.request,
       isOver: false,
       hasInserted: false,
+      unused: 0,
       isTold: false,
       promises: null,
     };
@@ -101,8 +105,14 @@ export class CheckedDbs {
     if (toJSON === refuseStatement) refuseStatement();
     if (toJSON === refuseIterator) refuseIterator();
     if (use.trace && typeof value === "function") this.#slips.uncalled(placeOfCall(use.trace, null), use.request);
+    if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
     use.isDone = !(value instanceof Promise);
     return value;
+  }
+
+  /** A loop over an empty list leaves its statement unused, too, so the text of the function decides. */
+  #lookForDropped({ given, request }: Call, trace: CallTrace): void {
+    if (dropsStatement(String(given))) this.#slips.unrun(placeOfCall(trace, null), request);
   }
 
   #isSuspect(given: Call["given"], isWrite: boolean): boolean {
@@ -132,8 +142,12 @@ export class CheckedDbs {
   }
 
   #statement(sql: string, statement: Statement, call: Call): Statement {
+    let isUsed = false;
+    call.unused += 1;
     const checked = <Result>(run: (...parameters: Values) => Result) => {
       const callee = (...parameters: Values): Result => {
+        if (!isUsed) call.unused -= 1;
+        isUsed = true;
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);

@@ -88,6 +88,12 @@ export class SlipLog {
     if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
+  /** No error, because programs may rely on it. */
+  unrun(place: string | null, request: string | null): void {
+    const reason = "the function of pool.write prepares a statement and drops it. Call .run() on it";
+    if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
+  }
+
   /** No error, because the write may be one that can be repeated. */
   keyless(place: string | null, request: string | null): void {
     const reason = "pass the request to pool.write in place of null";

@@ -16,6 +16,22 @@ export function sourceAt(place: string): string {
   }
 }
 
+/** Returns the place of the only line in the file of `place` that defines a property of that name; otherwise `place`. */
+export function placeOfProperty(place: string, name: string): string {
+  const source = sourceAt(place);
+  if (source.length > MAX_LETTERS) return place;
+  const isDefinition = (line: string): boolean =>
+    /^\s*(?:async\s+)?(["']?)(.+?)\1\s*(?::|\(.*\{\s*$)/.exec(line)?.[2] === name;
+  const [found, other] = source.split("\n").flatMap((line, at) => (isDefinition(line) ? [at + 1] : []));
+  return found === undefined || other !== undefined ? place : place.replace(/(?::\d+)+$/, `:${found}`);
+}
+
+/** A call of `prepare` that is a whole statement, so that nothing can run what it returns. */
+const LONE_PREPARE = /[{;}]\s*\w+\.prepare\(\s*,?\s*\)(?!\s*[.?[])/;
+
+/** Returns whether the text of a function prepares a statement and drops it. */
+export const dropsStatement = (source: string): boolean => LONE_PREPARE.test(source.replaceAll(TEXT_OR_COMMENT, " "));
+
 /** Returns the code that would have run after the place, up to the end of its function and without inner functions. */
 export function restOfFunction(place: string): string {
   const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];

@@ -6,6 +6,7 @@
 import { rest, sleep } from "../../../shared/clock.ts";
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import type { AppWorker, AppWorkerOptions, Query, WorkerPool } from "../app-worker.ts";
+import { placeOfProperty } from "../calls/source-text.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { asJobWorker, noteJobs, tellJobFailure, tellUnknownJob } from "../workers/worker-notices.ts";
@@ -312,8 +313,8 @@ export class JobRunner {
   ): Promise<void> {
     if (this.#options.signal.aborted) return;
     const text = failureText(error).slice(0, MAX_ERROR_LETTERS);
-    const { onFailure = printFailure } = this.#options;
-    const place = calls.slip?.place ?? calls.placeOf(error) ?? this.#options.declaredAt ?? null;
+    const { onFailure = printFailure, declaredAt = null } = this.#options;
+    const place = calls.slip?.place ?? calls.placeOf(error) ?? (declaredAt && placeOfProperty(declaredAt, claim.name));
     onFailure(claim, error, { call: calls.slip?.call ?? null, place, ...(isEnded && { isLate: true }) });
     if (isEnded) return;
     const { isLasting, statements } = effectsOf(error);

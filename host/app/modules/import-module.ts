@@ -18,6 +18,8 @@ const COMMON_JS = /\bmodule\.exports\b|^exports\.[\w$]+\s*=/m;
 /** Without a format Node.js would find the right one, but warn that `package.json` has no type. */
 const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs-typescript", "typescript"]);
 const BESIDE = ". Put the application below the folder in which Hotspare is installed; see docs/install.md";
+const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$/;
+const AS_TYPE = ". If that is a type, write `type` before its name in the import";
 const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 50;
 
@@ -42,6 +44,7 @@ export function explainImport(error: unknown): unknown {
   if (meant !== null && error instanceof Error)
     error.message += `. An import needs the whole name of its file: ${meant}`;
   if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
+  if (error instanceof SyntaxError && MISSING_NAME.test(error.message)) error.message += AS_TYPE;
   const place = error instanceof SyntaxError ? placeOf(error) : null;
   return place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
 }

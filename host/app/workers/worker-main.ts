@@ -3,6 +3,7 @@
  * because Ctrl-C and most supervisors send them to all processes at once, while the host still serves. An error of the
  * module ends the process.
  */
+import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { reasonOf } from "../../../shared/errors.ts";
@@ -97,6 +98,10 @@ async function run({
 }
 
 async function load(module: string): Promise<AppWorker> {
+  if (!existsSync(module))
+    throw new Error(
+      `the worker ${module} does not exist. Correct \`export const worker\` in the application, or pools[].workers`,
+    );
   const { default: worker } = (await importModule(pathToFileURL(module).href)) as { readonly default?: AppWorker };
   if (typeof worker === "function") return worker;
   throw new Error(`${module} has no default export that is a function. For jobs write: export default runJobs({ … })`);
@@ -104,7 +109,10 @@ async function load(module: string): Promise<AppWorker> {
 
 /** Node.js would first quote the line that has thrown. That helps only if the application has that line. */
 function endPlainly(error: unknown): never {
-  if (!(error instanceof Error) || error instanceof SyntaxError || placeInApplication(error) !== null) throw error;
+  if (!(error instanceof Error)) throw error;
+  // `importModule` has put the place of that cause into the message.
+  if (error instanceof SyntaxError && error.cause instanceof SyntaxError) delete error.cause;
+  else if (error instanceof SyntaxError || placeInApplication(error) !== null) throw error;
   console.error(error);
   process.exit(1);
 }

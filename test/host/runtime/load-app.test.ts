@@ -66,6 +66,12 @@ describe("loading an application", () => {
     ]);
   });
 
+  it("says how a type is imported", async () => {
+    file("types.ts", "export interface Order {}");
+    const app = file("typed.ts", 'import { Order } from "./types.ts"; export default () => {};');
+    expect(await loadInNode([app])).toEqual([expect.stringMatching(/'Order'.*write `type` before.*typed\.ts:1/)]);
+  });
+
   it("names a file with a syntax error that the application imports as it registers", async () => {
     const route = file("route.mjs", "// orders\nexport default (app) => app.get('/', () => 1;\n");
     const app = file("app.mjs", 'export default async (app) => void (await app.register(import("./route.mjs")));');

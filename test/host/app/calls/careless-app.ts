@@ -183,6 +183,12 @@ export default (async (app, { pool }) => {
     return await read(request, () => "ok");
   });
   app.post("/uncalled", (request) => pool.write(request, () => add("uncalled")));
+  app.post("/unrun", async (request) => {
+    await pool.write(request, (db) => {
+      db.prepare("insert into t (name) values ('unrun')");
+    });
+    return "ok";
+  });
   app.post("/promised-end", (request, { raw }) => {
     const text = pool.read(request, () => "text");
     raw.end(text);

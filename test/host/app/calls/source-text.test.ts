@@ -2,14 +2,19 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { restOfFunction } from "../../../../host/app/calls/source-text.ts";
+import { dropsStatement, placeOfProperty, restOfFunction } from "../../../../host/app/calls/source-text.ts";
 
-/** Returns whether `hook()` is in the rest of the function of `fail()`. */
-function reachesHook(source: string): boolean {
+function saved(source: string): string {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-source-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, "app.ts");
   writeFileSync(file, source);
+  return file;
+}
+
+/** Returns whether `hook()` is in the rest of the function of `fail()`. */
+function reachesHook(source: string): boolean {
+  const file = saved(source);
   const lines = source.slice(0, source.indexOf("fail(") + 1).split("\n");
   return restOfFunction(`${file}:${lines.length}:${lines.at(-1)?.length}`).includes("hook(");
 }
@@ -32,4 +37,26 @@ describe("the rest of a function", () => {
     "{ every(async () => send({ a: fail() })); hook(); }",
     "{ if (a) b.catch(function () { if (c) { fail(); } }); hook(); }",
   ])("lacks the call in %j", (source) => expect(reachesHook(source)).toBe(false));
+});
+
+it.each([
+  ['(db) => { db.prepare("insert (1)"); return 1; }', true],
+  ["(tx) => { a();\n tx.prepare(\n`delete ${b}`,\n)\n }", true],
+  ['(db) => { db.prepare("insert")\n .run(); }', false],
+  ['(db) => { const add = db.prepare("insert"); for (const a of []) add.run(a); }', false],
+  ['(db) => { const all = { add: db.prepare("a"), end: db.prepare("b") }; }', false],
+  ['(db) => { // db.prepare("a");\n }', false],
+])("a dropped statement in %j: %s", (source, expected) => expect(dropsStatement(source)).toBe(expected));
+
+it.each([
+  ["mail", ":2"],
+  ["nightly report", ":3"],
+  ["clean", ":5"],
+  ["run", ":1:16"],
+  ["other", ":1:16"],
+])("the place of the job %s is its line if only one defines it", (name, place) => {
+  const file = saved(
+    'export default runJobs({\r\n mail: {\n "nightly report": {\n run: a },\n async clean(job) {\n run: b\n',
+  );
+  expect(placeOfProperty(`${file}:1:16`, name)).toBe(`${file}${place}`);
 });
