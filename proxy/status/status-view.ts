@@ -184,6 +184,7 @@ export const ProbeBody = Type.Object({
   duplicate,
   keys,
   ...CertificateFields,
+  mainTickAgeMs: Type.Optional(Type.Number()),
   /** The host's write probe of the vault. Absent from older hosts. */
   vault: Type.Optional(Type.Omit(probe, ["latencyMs"])),
   pools: Type.Array(

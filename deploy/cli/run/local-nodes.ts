@@ -12,6 +12,7 @@ import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
 import { AppRenewal } from "./watch/app-renewal.ts";
 import type { Successors } from "./watch/find-successors.ts";
+import { HostWatchdog, type HostWatchdogOptions } from "./host-watchdog.ts";
 import { lastPrimary } from "./last-primary.ts";
 import { LocalNode, type NodeEnd } from "./local-node.ts";
 import { printedText, summarizeLine, type LogSummary } from "../events/log-summary.ts";
@@ -26,6 +27,7 @@ export interface LocalNodesOptions {
   readonly program: readonly [node: string, ...main: string[]];
   readonly env: Env;
   readonly clock: Clock;
+  readonly sockets: HostWatchdogOptions["sockets"];
   /** Returns the ids of the hosts that serve only pools whose servers do not answer. */
   readonly unanswered: () => Promise<readonly string[]>;
   /** Returns whether a host could take over each pool with its present code. */
@@ -56,6 +58,7 @@ export class LocalNodes {
   /** Nodes that start later. */
   #waiting: LocalNode[] = [];
   #cancelOthers: Cancel = () => undefined;
+  #watchdog: HostWatchdog | null = null;
   #stopped: Promise<void> | null = null;
 
   /** @throws {HotspareError} HS_DATA_UNSUITABLE if the logs cannot be written. */
@@ -88,6 +91,7 @@ export class LocalNodes {
   changed(path: string): void {
     // Without them it would seem that no host could show whether the new code can serve.
     this.#startOthers();
+    this.#watchdog?.changed();
     this.#renewal.changed(path);
   }
 
@@ -101,6 +105,7 @@ export class LocalNodes {
   }
 
   start(): void {
+    this.#watchdog = new HostWatchdog({ ...this.#options, hosts: this.#hosts });
     // The last primary serves again at once. Any other host waits for an order.
     const host = lastPrimary(this.#hosts);
     const first = new Set([...(host === null ? this.#hosts.slice(0, 1) : [host]), ...this.#proxies.slice(0, 1)]);
@@ -134,6 +139,7 @@ export class LocalNodes {
   }
 
   async #stop(): Promise<void> {
+    this.#watchdog?.stop();
     this.#cancelOthers();
     this.#waiting = [];
     // A paused host would delay the requests of the proxies.
@@ -192,7 +198,7 @@ export class LocalNodes {
 
   #showPrint(line: string, node: LocalNode): void {
     const printed = printedText(line);
-    const text = printed === null ? null : this.#shown.printOf(`${node.id} | ${printed}`);
+    const text = printed === null ? null : this.#shown.printOf(node.id, printed);
     if (text !== null) this.#options.onSummary({ kind: "news", text }, node);
   }
 

@@ -98,6 +98,7 @@ class LocalRun {
       program: context.program,
       env: context.env,
       clock: context.clock,
+      sockets: sockets.control,
       onSummary: (news, node) => this.#onSummary(news, node),
       failed: (error) => this.#fail(error),
     });

@@ -9,6 +9,9 @@ const MOST_SINGLE = 5;
 /** So many lines that the application prints are shown in that time. The logs have all. */
 const MOST_PRINTS = 200;
 
+/** A worker prints the stack of a failed job for the log. The terminal has a line of its own for that failure. */
+const JOB_STACK = /^job .+ failed (?:in|after) the attempt with token \d+: /;
+
 interface Shown {
   readonly sinceMs: number;
   readonly count: number;
@@ -24,6 +27,8 @@ export class ShownNews {
   readonly #epochs = new Map<string, number>();
   /** Troubles that were shown and last. */
   readonly #lasting = new Set<string>();
+  /** Nodes whose last line belonged to the stack of a failed job. */
+  readonly #inJobStack = new Set<string>();
   #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
@@ -43,11 +48,17 @@ export class ShownNews {
   }
 
   /** The same for a line that the application has printed. */
-  printOf(text: string): string | null {
+  printOf(node: string, line: string): string | null {
+    const isStack = JOB_STACK.test(line) || (this.#inJobStack.has(node) && /^(?:\s|\}$)/.test(line));
+    if (isStack) {
+      this.#inJobStack.add(node);
+      return null;
+    }
+    this.#inJobStack.delete(node);
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#prints.sinceMs > SAME_MS) this.#prints = { sinceMs: nowMs, count: 0 };
     this.#prints.count += 1;
-    if (this.#prints.count <= MOST_PRINTS) return text;
+    if (this.#prints.count <= MOST_PRINTS) return `${node} | ${line}`;
     return this.#prints.count === MOST_PRINTS + 1 ? "the application prints more: see the logs of the hosts" : null;
   }
 

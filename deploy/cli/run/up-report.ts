@@ -1,5 +1,6 @@
 /** The output of `up`: lines for people, or one JSON object a line for programs. */
 import { relative } from "node:path";
+import { pathToFileURL } from "node:url";
 import { createColors } from "picocolors";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { CommandContext } from "../terminal/command.ts";
@@ -30,7 +31,7 @@ export class UpReport {
     const colour = { news: String, serving: green, trouble: yellow }[kind];
     this.#say(
       { event: kind, node, text },
-      `${dim(timeOf(clock.wallMs()))} ${colour(text.replaceAll(`${process.cwd()}/`, ""))}`,
+      `${dim(timeOf(clock.wallMs()))} ${colour(withShortPaths(text, process.cwd()))}`,
     );
   }
 
@@ -93,6 +94,13 @@ export function loadText({ acknowledged, failed, lastPauseMs, quietMs }: LoadCou
   const pause = quietMs >= NOTICED_MS ? `waiting for ${quietMs} ms` : `last pause ${lastPauseMs} ms`;
   return `acknowledged ${acknowledged}  failed ${failed}  ${pause}`;
 }
+
+/** A quoted path keeps `./`: without it a missing file would read like a missing package. */
+export const withShortPaths = (text: string, folder: string): string =>
+  text
+    .replaceAll(`'${folder}/`, "'./")
+    .replaceAll(`${pathToFileURL(folder).href}/`, "")
+    .replaceAll(`${folder}/`, "");
 
 const schemeOf = (tls: object | null): string => (tls === null ? "http" : "https");
 

@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { ShownNews } from "../../../deploy/cli/run/shown-news.ts";
+import { withShortPaths } from "../../../deploy/cli/run/up-report.ts";
 import { summarizeLine } from "../../../deploy/cli/events/log-summary.ts";
 import { HandClock } from "../../host/replica/hand-clock.ts";
 
@@ -39,10 +40,10 @@ it("up shows the same event from several nodes once", async () => {
 it("up leaves a flood of prints to the logs, and says so once", async () => {
   const clock = new HandClock();
   const shown = new ShownNews(clock);
-  const lines = Array.from({ length: 300 }, () => shown.printOf("tick")).filter((text) => text !== null);
-  expect(lines.slice(199)).toEqual(["tick", expect.stringContaining("see the logs")]);
+  const lines = Array.from({ length: 300 }, () => shown.printOf("host-a", "tick")).filter((text) => text !== null);
+  expect(lines.slice(199)).toEqual(["host-a | tick", expect.stringContaining("see the logs")]);
   await clock.pass(6000);
-  expect(shown.printOf("tick")).toBe("tick");
+  expect(shown.printOf("host-a", "tick")).toBe("host-a | tick");
 });
 
 it("up names another route that fails in the helper of a flood", () => {
@@ -51,4 +52,22 @@ it("up names another route that fails in the helper of a flood", () => {
   const failed = (path: string) => shown.textOf(summarizeLine(JSON.stringify({ ...fields, path }), "host-a")!);
   expect(Array.from({ length: 9 }, (_, id) => failed(`/orders/${id}`)).at(-1)).toBeNull();
   expect(failed("/users")).toContain("POST /users");
+});
+
+it("up leaves the stack of a failed job to the log, and shows what the application prints beside it", () => {
+  const shown = new ShownNews(new HandClock());
+  const stack = [
+    "job mail (7) failed in the attempt with token 1: Error: no",
+    "    at run (/a/jobs.ts:8:1) {",
+    "  code: 1",
+    "}",
+  ];
+  expect(stack.map((line) => shown.printOf("host-a", line))).toEqual([null, null, null, null]);
+  expect(shown.printOf("host-b", "  other")).toBe("host-b |   other");
+  expect(["{", "  a: 1", "}"].map((line) => shown.printOf("host-a", line))).not.toContain(null);
+});
+
+it("up shortens paths so that they stay paths", () => {
+  const text = "Cannot find module '/my shop/util' imported from /my shop/app.ts at file:///my%20shop/jobs.ts:8";
+  expect(withShortPaths(text, "/my shop")).toBe("Cannot find module './util' imported from app.ts at jobs.ts:8");
 });

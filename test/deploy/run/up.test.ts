@@ -195,6 +195,24 @@ test("up --watch starts changed code without a failed request, and names the lin
   });
 });
 
+test("up --watch replaces a host in an endless loop when the code is repaired", async () => {
+  const app = join(base, "app.mjs");
+  const write = (body: string): void =>
+    writeFileSync(app, `export default async (app) => void app.post("/", async () => { ${body} });\n`);
+  write("for (;;);");
+  const up = startUp("--port", String(port), "--app", app, "--watch");
+  await up.ready();
+  const left = new AbortController();
+  const hung = up.pids().get("host-a");
+  fetch(url("/"), { method: "POST", signal: left.signal }).catch(() => undefined);
+  await until(() => up.says(/host-a is down/));
+  left.abort();
+  write('return "repaired";');
+  await until(() => up.says(/host-a has hung for \d+ s, so up kills it/) && up.says(/host-a is standby/));
+  expect(up.pids().get("host-a")).not.toBe(hung);
+  await until(async () => (await (await fetch(url("/"), { method: "POST" })).text()) === "repaired");
+});
+
 test("up --watch leaves the old code serving if the new schema has an error", async () => {
   const app = join(base, "app.mjs");
   const entry = { id: "t", sql: "create table t (id integer primary key)" };
