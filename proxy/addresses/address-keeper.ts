@@ -392,6 +392,13 @@ export class AddressKeeper {
 
   get #rules(): HolderRules {
     const { self, config } = this.#options;
-    return { self, proxies: config().proxies.map(({ id }) => id), addresses: this.#ips, pools: config().pools.length };
+    const { proxies, pools, health } = config();
+    return {
+      self,
+      proxies: proxies.map(({ id }) => id),
+      addresses: this.#ips,
+      pools: pools.length,
+      timeoutMs: health.timeoutMs,
+    };
   }
 }

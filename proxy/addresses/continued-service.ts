@@ -1,4 +1,4 @@
-/** The service of a proxy across a reload. A new process must not look worse than the other proxies because it knows less. */
+/** The service of a proxy over time, also across a reload. It must not look worse than the other proxies because it knows less. */
 import type { Clock } from "../../shared/clock.ts";
 import type { HolderReport } from "../core/addresses/holder-state.ts";
 import { OVERLAP_MS, type KeeperSnapshot } from "./keeper-snapshot.ts";
@@ -29,6 +29,9 @@ export class ContinuedService {
   now(): Service {
     const own = this.#options.service(this.#earlier);
     for (const pool of this.#earlier.keys()) if (!own.waiting.has(pool)) this.#earlier.delete(pool);
+    // When a successor fails, some proxies begin a new incident. All must still give the pool up at the same time.
+    for (const pool of own.waiting.keys())
+      if (!this.#earlier.has(pool)) this.#earlier.set(pool, this.#options.clock.monotonicMs());
     return this.inherited === null ? own : presumedService(own, this.inherited.holders.report);
   }
 

@@ -41,7 +41,7 @@ export type WaitingPools = ReadonlyMap<string, number>;
 interface OwnProcess {
   /** Number of workers that accept connections. */
   readonly serving: number;
-  /** What the process before this one knew of pools that still wait. */
+  /** What this process, or the one before it, knew earlier of pools that still wait. */
   readonly earlier?: WaitingPools | undefined;
 }
 

@@ -109,7 +109,7 @@ export interface HolderPeer {
   readonly slackMs: number;
   /** Since when `routed` has been as it is. */
   readonly routedMs: number;
-  /** When this proxy last saw a pool lose its primary or get another one while it heard that one. Absent: never. */
+  /** When this proxy last saw a pool lose its primary, wait for one or get one while it heard that one. Absent: never. */
   readonly movedMs?: number | undefined;
 }
 
@@ -121,6 +121,8 @@ export interface HolderRules {
   readonly addresses: readonly string[];
   /** Number of configured pools. Absent: few. */
   readonly pools?: number;
+  /** `health.timeout`, which operators raise on busy machines. Absent: the default. */
+  readonly timeoutMs?: number;
 }
 
 export interface HolderState {
@@ -218,9 +220,17 @@ const SLACK_MS_PER_POOL = 20;
 /** A silent proxy must have lost its addresses before the first of `RECLAIM_MS`. */
 const MAX_SLACK_MS = 1500;
 
-/** Returns how much longer a proxy may be silent with so many pools: it works through all of them for a status or a takeover. */
-export const slackMsOf = ({ pools = 0 }: HolderRules): number =>
-  Math.min(MAX_SLACK_MS, SLACK_MS_PER_POOL * Math.max(0, pools - FEW_POOLS));
+const USUAL_TIMEOUT_MS = 250;
+
+/**
+ * Returns how much longer a proxy may be silent. It works through all pools for a status or a takeover, and a machine that answers
+ * heartbeats late sends its beats late, too.
+ */
+export const slackMsOf = ({ pools = 0, timeoutMs = USUAL_TIMEOUT_MS }: HolderRules): number =>
+  Math.min(
+    MAX_SLACK_MS,
+    SLACK_MS_PER_POOL * Math.max(0, pools - FEW_POOLS) + Math.max(0, timeoutMs - USUAL_TIMEOUT_MS),
+  );
 
 /** Returns how long `routed` counts as unchanged. Proxies finish a takeover of many pools several seconds apart. */
 export const routedFor = (sinceMs: number, nowMs: number, rules: HolderRules): number =>

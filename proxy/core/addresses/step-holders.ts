@@ -272,7 +272,8 @@ function withBeat(
     slackMs: slackMsOf(rules),
     gapMs: before === undefined ? FIRST_GAP_MS : gapAfter(before, nowMs),
     routedMs: before === undefined ? nowMs : sinceMs(before.report, report, before.routedMs, nowMs),
-    movedMs: before?.movedMs,
+    // Requests wait at the holder, also after all proxies have given their pool up.
+    movedMs: state.prospect === "none" ? before?.movedMs : nowMs,
   };
   const terms = new Map(state.terms);
   for (const { address, term } of report.claims) terms.set(address, Math.max(term, terms.get(address) ?? 0));

@@ -365,6 +365,17 @@ describe("the holder of a floating address", () => {
     expect(world.takeovers).toEqual([]);
   });
 
+  it("does not change if its beats are late while requests wait for a pool that no proxy can serve", () => {
+    const world = settled();
+    for (const id of world.ids) world.change(id, { prospect: "standby" });
+    world.run(10_000);
+    world.pause(FIRST);
+    world.run(800);
+    world.resume(FIRST);
+    world.run(CALM_MS);
+    expect(world.takeovers).toEqual([]);
+  });
+
   it("changes when it alone has no host", () => {
     const world = settled();
     world.change(FIRST, { routed: false });

@@ -57,3 +57,16 @@ test.each([
   expect([limitMs, limitMs + 1].map((nowMs) => membersOf(state, nowMs, rules).length)).toEqual([2, 1]);
   expect(membersOf(stepHolders(state, { type: "refused", proxy: SECOND }, 0, rules), 101, rules)).toHaveLength(1);
 });
+
+test.each([
+  [50, 1000],
+  [1000, 1750],
+  [60_000, 2500],
+])(
+  "with a health.timeout of %i ms a proxy that has just started counts as silent after %i ms",
+  (timeoutMs, limitMs) => {
+    const rules = { ...RULES, timeoutMs };
+    const state = stepHolders(newHolderState(0), { type: "beat", from: SECOND, report: WELL }, 0, rules);
+    expect([limitMs, limitMs + 1].map((nowMs) => membersOf(state, nowMs, rules).length)).toEqual([2, 1]);
+  },
+);
