@@ -132,6 +132,9 @@ function beginAnew(connection: SqliteConnection, view: SchemaView): void {
   view.forget();
 }
 
+const RENAME =
+  "Hotspare needs that name. Rename yours in an entry before this one, as with `alter table … rename to …`";
+
 function judged(
   { connection, view, id, writeVersion, known }: Entry,
   run: () => readonly Operation[],
@@ -144,7 +147,9 @@ function judged(
     return view.countsIds ? [...changes, countersOf(connection)] : changes;
   } catch (error) {
     if (isHotspareError(error) || isLocalFailure(error) || isDamage(error)) throw error;
-    const reason = connection.authorizer.refusal ?? reasonOf(error);
+    const found = connection.authorizer.refusal ?? reasonOf(error);
+    // Users cannot correct the entries that Hotspare exports.
+    const reason = id.startsWith("hotspare-") && found.endsWith("already exists") ? `${found}. ${RENAME}` : found;
     throw new HotspareError("HS_SCHEMA_REFUSED", { id, reason }, { cause: error });
   }
 }

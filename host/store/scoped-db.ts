@@ -14,6 +14,7 @@ import { toSafeIntegers } from "./sqlite/to-safe-integers.ts";
 import { isDamage, isLocalFailure, isNumberOverflow, leavesIndexApart } from "./sqlite/sqlite-errors.ts";
 import { bareSql } from "./sqlite/sql-tokens.ts";
 import { checkedParameters, explainExtraValues, sizeOfParameters } from "./sqlite/checked-parameters.ts";
+import { explainMissingName } from "./sqlite/explain-missing-name.ts";
 import type { Db, Statement, Ran, Parameter, Row } from "./sqlite/db.ts";
 
 export type DbAccess = "read" | "write";
@@ -178,7 +179,9 @@ export class ScopedDb {
     explainExtraValues(error, sql);
     if (isLocalFailure(error) || isDamage(error)) this.failure = error;
     const reason = this.#connection.authorizer.refusal;
-    return reason === null ? error : new HotspareError("HS_WRITE_DENIED", { reason }, { cause: error });
+    if (reason !== null) return new HotspareError("HS_WRITE_DENIED", { reason }, { cause: error });
+    explainMissingName(error, sql, this.#connection.database);
+    return error;
   }
 
   #count(parameters: readonly Parameter[]): void {

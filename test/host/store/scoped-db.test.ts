@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { dump, errorOf, Replicas, thrownBy, valueOf } from "./replicas.ts";
+import { jobTables } from "../../../host/api/public.ts";
 import type { Db, Statement, Row } from "../../../host/store/sqlite/db.ts";
 
 const SCHEMA = [{ id: "t", sql: "create table t (id integer primary key, v)" }];
@@ -269,4 +270,28 @@ describe("a statement", () => {
     });
     expect(sum).toBe(2 * ((299 * 300) / 2));
   });
+});
+
+it.each([
+  ["insert into child (parent) values (1)", /^no such table: main\.itme\. .* but in table child\./],
+  ["insert into logged default values", /^no such column: stok\. .* but in trigger counts\./],
+  [
+    "delete from logged",
+    /^table t has 2 columns but 1 values were supplied\. .* but in trigger counts and in trigger logs\./,
+  ],
+  ["select stok from t", /^no such column: stok$/],
+])("the error of `%s` says which part of the schema has the wrong name", (sql, message) => {
+  const typos = `create table child (id integer primary key, parent integer references itme (id));
+    create table logged (id integer primary key);
+    create trigger counts after insert on logged begin update t set stok = 1; end;
+    create trigger logs after delete on logged begin insert into t values (1); end`;
+  using wrong = new Replicas([...SCHEMA, { id: "typos", sql: typos }]);
+  expect(errorOf(wrong.write((db) => db.prepare(sql).run()))).toMatchObject({
+    message: expect.stringMatching(message),
+  });
+});
+
+it("an entry of Hotspare whose table the application has already says whose name must change", () => {
+  const schema = [{ id: "old", sql: "create table jobs (id integer primary key)" }, jobTables];
+  expect(() => new Replicas(schema)).toThrow(/jobs already exists\. Hotspare needs that name\. Rename yours/);
 });
