@@ -38,25 +38,46 @@ export function mendTriggers(
   });
 }
 
-/** Compiles the trigger, with the event that fires it. A view refuses other events. */
 function failureOf(trigger: string, table: string, tables: readonly string[]): string | null {
   const database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
   try {
     for (const sql of tables) database.exec(sql);
     database.exec(trigger);
-    const into = quoteName(table);
-    const columns = columnsOf(database, table).filter(({ isGenerated }) => !isGenerated);
-    const statements: Readonly<Record<string, string>> = {
-      INSERT: `insert into ${into} default values`,
-      DELETE: `delete from ${into}`,
-      UPDATE: `update ${into} set ${columns.map(({ name }) => `${quoteName(name)} = 1`).join(", ")}`,
-    };
-    const [event = ""] = /\b(?:INSERT|DELETE|UPDATE)\b/.exec(bareSql(trigger)) ?? [];
-    database.prepare(statements[event] ?? "");
+    compile(database, trigger, table);
     return null;
   } catch (error) {
     return reasonOf(error);
   } finally {
     database.close();
   }
+}
+
+/** Returns why a write to a table of that database would fail at its triggers; `null`: none would. */
+export function findBrokenTrigger(database: DatabaseSync): string | null {
+  const triggers = database.prepare("select name, tbl_name, sql from sqlite_schema where type = 'trigger'").all();
+  for (const { tbl_name: table, sql } of triggers) {
+    const event = eventOf(String(sql));
+    try {
+      compile(database, String(sql), String(table));
+    } catch (error) {
+      const names = triggers.filter((one) => one["tbl_name"] === table && eventOf(String(one["sql"])) === event);
+      const culprit = names.map(({ name }) => String(name)).join(" or ");
+      return `each ${event.toLowerCase()} of table ${String(table)} would fail at the application's trigger ${culprit}: ${reasonOf(error)}. Correct it; a table that got a key needs the names of its columns in each insert`;
+    }
+  }
+  return null;
+}
+
+const eventOf = (trigger: string): string => /\b(?:INSERT|DELETE|UPDATE)\b/.exec(bareSql(trigger))?.[0] ?? "";
+
+/** Compiles the trigger, with the event that fires it. A view refuses other events. @throws errors of SQLite */
+function compile(database: DatabaseSync, trigger: string, table: string): void {
+  const into = quoteName(table);
+  const columns = columnsOf(database, table).filter(({ isGenerated }) => !isGenerated);
+  const statements: Readonly<Record<string, string>> = {
+    INSERT: `insert into ${into} default values`,
+    DELETE: `delete from ${into}`,
+    UPDATE: `update ${into} set ${columns.map(({ name }) => `${quoteName(name)} = 1`).join(", ")}`,
+  };
+  database.prepare(statements[eventOf(trigger)] ?? "");
 }

@@ -29,6 +29,7 @@ import { countDerived, digestTexts } from "./count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
 import { lostRules, matchTables, type MatchedTable } from "./match-tables.ts";
+import { findBrokenTrigger } from "./mend-triggers.ts";
 import type { SourceFile } from "./source-file.ts";
 import { withoutDerived } from "../../../host/store/changes/without-derived.ts";
 
@@ -117,6 +118,8 @@ class Rehearsal {
     const { fingerprint, triggers } = this.#view;
     this.#content.update(fingerprint);
     const { tables, absent, derived } = matchTables(source, this.#state.database, without);
+    const broken = findBrokenTrigger(this.#state.database);
+    if (broken !== null) throw source.refusal(broken);
     for (const { drop } of triggers) this.#state.database.exec(drop);
     for (const table of tables) this.#copy(table);
     this.#endBatch();
@@ -237,7 +240,9 @@ class Rehearsal {
     if (!broken) return;
     const { table, parent, rowid } = broken;
     const which = rowid === null ? "a row" : `the row with rowid ${String(rowid)}`;
-    throw this.#options.source.refusal(`table ${String(table)}: ${which} refers to a missing row of ${String(parent)}`);
+    throw this.#options.source.refusal(
+      `table ${String(table)}: ${which} refers to a missing row of ${String(parent)}. \`pragma foreign_key_check\` lists all such rows of the file`,
+    );
   }
 
   #requireDerived(name: string): void {

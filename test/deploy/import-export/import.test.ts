@@ -393,6 +393,13 @@ describe("hotspare import refuses", () => {
       strict,
       'table t, row id = "a": UNIQUE constraint failed: t.id',
     ],
+    [
+      "a trigger that does not fit a table with its added key",
+      "create table t (id integer primary key); create table log (at text, msg text)",
+      `create table t (id integer primary key); create table log (id integer primary key, at text, msg text);
+       create trigger logs after insert on t begin insert into log values ('now', new.id); end`,
+      "each insert of table t would fail at the application's trigger logs: table log has 3 columns",
+    ],
     ["a file in UTF-16", `pragma encoding = 'UTF-16'; ${loose}`, strict, "its encoding is UTF-16le"],
   ];
 
