@@ -292,6 +292,13 @@ groups:
         annotations:
           summary: "The backup of pool {{ $labels.pool }} in {{ $labels.to }} is late"
           runbook: docs/monitoring.md#backup-late
+      - alert: HotsparePoolUnconfigured
+        expr: max by (cluster, pool) (hotspare_pool_unconfigured) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The vault has data of pool {{ $labels.pool }}, which no configuration names"
+          runbook: docs/monitoring.md#pool-unconfigured
       - alert: HotspareMaintenanceLasts
         expr: max by (cluster) (hotspare_maintenance) == 1
         for: 4h

@@ -140,6 +140,15 @@ function addGauges(registers: Registry[], status: () => ProxyStatus): void {
   gauge(registers, "hotspare_backup_late", "1 while a backup is too old, or fails", ["pool", "to"], (set) => {
     for (const { pool, to, isLate } of status().backups) set({ pool, to }, isLate ? 1 : 0);
   });
+  gauge(
+    registers,
+    "hotspare_pool_unconfigured",
+    "1 while the vault has data of a pool that no configuration names",
+    ["pool"],
+    (set) => {
+      for (const pool of status().lostPools) set({ pool }, 1);
+    },
+  );
   gauge(registers, "hotspare_offline", "1 while the node is offline by an operator's decision", ["node"], (set) => {
     const { hosts, proxies } = status();
     for (const { id: node, offline } of [...hosts, ...proxies]) set({ node }, offline === null ? 0 : 1);

@@ -222,6 +222,8 @@ describe("the doctor's first advice helps when", () => {
       await (await fetch(`http://127.0.0.1:${nodes.proxies.get("proxy-1")?.control}/`)).text();
     await until(async () => (await page()).includes("The vault still holds pool main"), PATIENTLY);
     expect(await page()).not.toContain("Nothing for you to do.");
+    const metrics = await fetch(`http://127.0.0.1:${nodes.proxies.get("proxy-1")?.control}/metrics`);
+    expect(await metrics.text()).toContain('hotspare_pool_unconfigured{pool="main"} 1');
     namePool(words.exec(lost?.mend ?? "")?.[1] ?? "");
     await until(async () => (await fetch(document)).status === 200, PATIENTLY);
 

@@ -948,7 +948,21 @@ tests:
           series: 'hotspare_backup_late{instance="p", job="hotspare-proxies", cluster="shop", pool="main", to="/mnt/b"}',
           values: "1x1600",
         }
+      - {
+          series: 'hotspare_pool_unconfigured{instance="p", job="hotspare-proxies", cluster="shop", pool="users"}',
+          values: "1x1600",
+        }
     alert_rule_test:
+      - eval_time: 1m
+        alertname: HotsparePoolUnconfigured
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: HotsparePoolUnconfigured
+        exp_alerts:
+          - exp_labels: { cluster: "shop", pool: "users", severity: "warning" }
+            exp_annotations:
+              summary: "The vault has data of pool users, which no configuration names"
+              runbook: "docs/monitoring.md#pool-unconfigured"
       - eval_time: 10m
         alertname: HotspareBackupLate
         exp_alerts: []
