@@ -79,6 +79,8 @@ function hostView(host: HeardHost, { config, decisions, wallMs }: Heard) {
   const vault = vaultOf(host, wallMs);
   const isDown = health === "down";
   const { pools = [], duplicate } = report ?? {};
+  // A verdict keeps its first reason, and a hung host first stops answering at its data address.
+  const isHung = reason === "data-unreachable" && isFresh && (report?.mainTickAgeMs ?? 0) >= config.health.hangMs;
   // Its alarms may tell why it is down, but its work has ended.
   const lasting = isDown ? { pools: pools.map((pool) => ({ ...pool, work: undefined })) } : { pools, duplicate };
   const own = reportedHost(lasting, vault, config.health.hangMs);
@@ -86,7 +88,7 @@ function hostView(host: HeardHost, { config, decisions, wallMs }: Heard) {
     id,
     ...own,
     health,
-    reason,
+    reason: isHung ? "hung" : reason,
     offline: exclusionReason(decisions, id),
     quarantined: isCurrent(host) && !isDown ? (report?.quarantined ?? null) : null,
     version: report?.version ?? null,

@@ -33,11 +33,15 @@ export function poolTrouble(
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
-  const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} served it last` : "";
+  const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view)}` : "";
   const lacks = able ? "which is enough for a takeover" : "but no host can take over now";
   const outlook = inFavour < needed ? `and a takeover needs ${needed}` : lacks;
   return { text: `${incident.cause}: ${agree}, ${outlook}${last}`, awaits: null };
 }
+
+/** The owner of the newest fence may have failed before it served, as at a schema entry. */
+const deedOf = ({ claim, fence }: PoolView): string =>
+  claim === null || claim.fence.id === fence?.id ? "served it last" : "was the last to begin a takeover";
 
 function keptText(pool: PoolId, able: boolean): string {
   const way = able ? `; hotspare failover --pool ${pool} lets one do so` : ", and none could now";
@@ -66,7 +70,7 @@ function awaitedHost(
   const { fence, pool } = view;
   const { decisions } = state;
   if (fence === null) return { text: "no host that answers knows yet which one served it last", awaits: null };
-  const awaited = `it waits for ${fence.owner}, which served it last, in epoch ${fence.epoch}`;
+  const awaited = `it waits for ${fence.owner}, which ${deedOf(view)}, in epoch ${fence.epoch}`;
   const says = (text: string): PoolTrouble => ({ text: `${awaited}${text}`, awaits: fence.owner });
   if (kept !== null) return says(`. ${kept}`);
   const peers = peerOpinionsOf(state, nowMs, rules);

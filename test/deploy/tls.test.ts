@@ -105,6 +105,7 @@ test.each([["switchover"], ["failover", "--yes"], ["checkpoint"], ["jobs"]])(
     expect(err).toMatch(
       /^hotspare: Cannot reach any host at .*(?:certificate of this machine|client's certificate).*expired/i,
     );
+    expect(JSON.parse((await status(file)).out)).toMatchObject({ hosts: [{ health: "unknown" }] });
   },
 );
 

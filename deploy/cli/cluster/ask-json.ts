@@ -41,8 +41,11 @@ export async function askJson<T extends TSchema>(question: Question, schema: T):
   const found = parseJson(answer.body);
   return Check(schema, found)
     ? { body: found, status: answer.status }
-    : { body: null, reason: refusalOf(answer), answered: true, isUntrusted: answer.status === 401 };
+    : { body: null, reason: refusalOf(answer), answered: true, isUntrusted: isDistrust(answer) };
 }
+
+const isDistrust = ({ status, body }: { readonly status: number; readonly body: Uint8Array }): boolean =>
+  status === 401 || decodeRefusal(body)?.code === "HS_TLS_REFUSED";
 
 /** A node that does not trust this machine's certificate says so. */
 const refusalOf = ({ status, body }: { readonly status: number; readonly body: Uint8Array }): string =>

@@ -387,6 +387,29 @@ test.each([
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(cure);
 });
 
+test("the cure for an old application names an edited entry first, if that keeps the newer one from serving", () => {
+  const { config } = facts();
+  const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];
+  const unfit = "The pool's state contains the schema entry b, which this application does not know";
+  const edited = "Cannot apply the schema entry b: its text was changed after it ran";
+  const hosts = [
+    { ...primary, report: report({}, { unfit }) },
+    { ...standby, report: report({}, { unfit: edited }) },
+  ];
+  const findings = diagnose(facts({ hosts, config: { ...config, pools } as never }));
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(/^first repair the newer .*`replaces`/);
+});
+
+test("the doctor blames no network for a host in an endless loop, whose queue of connections is full", () => {
+  const hosts = [primary, { ...standby, report: report({ mainTickAgeMs: 95_000 }), unreached: "timeout" }];
+  expect(diagnose(facts({ hosts })).filter(({ level }) => level === "error")).toMatchObject([
+    {
+      text: "host-b accepts no connection, because its main thread has hung for 95 s",
+      mend: expect.stringMatching(/^kill host-b with SIGKILL/),
+    },
+  ]);
+});
+
 test("no cure for a vault without a free byte sends people to its mount", () => {
   const reason = "The vault is full: ENOSPC: no space left on device";
   const probe = { ok: false, ageMs: 60_000, latencyMs: 0, reason };

@@ -83,3 +83,10 @@ test("the status names the missing host, and no missing votes, where enough prox
   world.dead(A).after(100);
   expect(statusOf(world).pools[0]?.trouble).toMatch(/1 proxy agrees, but no host can take over now/);
 });
+
+test("the status does not say that a host served a pool which it only began to take over", () => {
+  const world = new World().atWork();
+  for (const newest of [fence(A, 1), fence(B, 2)])
+    for (const host of [B, C, A]) world.heard(host, report(host, { fence: newest, unfit: "its entry failed" }));
+  expect(statusOf(world).pools[0]?.trouble).toMatch(/host-b,? (?:which )?was the last to begin a takeover/);
+});

@@ -38,7 +38,14 @@ function ownFindings(
 ): readonly FindingLine[] {
   const links = section === "control" ? { states: [trouble.stranger] } : {};
   if (reason !== null)
-    return [lastingError(SUBJECT, reason, `check the files of tls.${section}; see docs/tls.md`, links)];
+    return [
+      lastingError(
+        SUBJECT,
+        reason,
+        `${reason.includes("does not belong to") ? `finish the renewal: copy the certificate and the key that belong together to ${files.cert} and ${files.key}. Otherwise ` : ""}check the files of tls.${section}; see docs/tls.md`,
+        links,
+      ),
+    ];
   const renew = `replace ${files.cert} and ${files.key} by a new certificate and its key: nodes apply them within seconds`;
   const hasJumped = [...status.hosts, ...status.proxies].some(({ id, quarantined }) => own.has(id) && quarantined);
   const today = new Date(wallMs).toISOString().slice(0, "yyyy-mm-dd".length);

@@ -219,11 +219,22 @@ function hostFindings({ host, report, refusal, unreached }: HostFacts, facts: Do
   if (refusal !== null)
     return [refusalFinding(id, refusal, { at: formatAddress(control), key: "control", unreached }, facts)];
   if (report?.isStopping === true) return [stopping(id)];
+  // Its main thread accepts no connection, so the system's queue fills up.
+  if (unreached !== null && report !== null && report.mainTickAgeMs >= facts.config.health.hangMs)
+    return [hung(id, report)];
   // A host listens there as soon as it has its vault.
   return unreached === null
     ? []
     : [blocked(id, advertise, unreached, { follows: [[trouble.vault, trouble.unwritable(id)]] })];
 }
+
+const hung = (id: string, { mainTickAgeMs }: NonNullable<HostFacts["report"]>): FindingLine =>
+  passingError(
+    SUBJECT,
+    `${id} accepts no connection, because its main thread has hung for ${Math.round(mainTickAgeMs / 1000)} s`,
+    `kill ${id} with SIGKILL and start it again, unless a supervisor does. Its log names the route and line of an endless loop in the application`,
+    { states: [trouble.node(id)] },
+  );
 
 const stopping = (id: string): FindingLine =>
   passingError(

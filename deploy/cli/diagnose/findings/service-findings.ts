@@ -314,7 +314,11 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const isServed = reportedPools(facts).some((one) => one.pool === pool && one.serving);
   // Only a host that serves can change the rows.
   if (known?.unfit === ENTRY_FAILED && !isServed) return FORMER_APP;
-  const waiting = reportedPools(facts).find((one) => ENTRY_FAILED.test(one.unfit ?? ""));
+  const isEdited = reportedPools(facts).some((one) => one.pool === pool && TEXT_CHANGED.test(one.unfit ?? ""));
+  // The newer application would not help this host either.
+  if (known?.unfit === ENTRY_UNKNOWN && isEdited)
+    return `first repair the newer application on the other hosts, whose entry was changed after it ran: ${cureOf("its text was changed after it ran", pool, facts)}. Afterwards update this host`;
+  const waiting = reportedPools(facts).find((one) => one.pool !== pool && ENTRY_FAILED.test(one.unfit ?? ""));
   if (known?.unfit === ENTRY_UNKNOWN && isShared && waiting !== undefined)
     return `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${known.mend}`;
   if (known !== undefined) return (isShared ? known.shared : undefined) ?? known.mend;
