@@ -35,17 +35,23 @@ export function noticeText(entries: readonly NoticeEntry[], { id, cluster, self 
 }
 
 const rankOf = ({ notice }: NoticeEntry): number => notice?.rank ?? 0;
-const weightOf = ({ kind, notice }: NoticeEntry): number => (kind !== "begun" ? 0 : notice?.isBad ? 2 : 1);
 
-const headlineOf = ({ about, kind, notice }: NoticeEntry): string => {
+function weightOf({ kind, notice, now }: NoticeEntry): number {
+  if (kind === "begun") return notice?.isBad ? 2 : 1;
+  // The subject must be no all-clear while something goes on.
+  return now === undefined ? -1 : 0;
+}
+
+const headlineOf = ({ about, kind, notice, now }: NoticeEntry): string => {
   const headline = notice?.headline ?? about;
+  if (now !== undefined) return `Still: ${now} Before: ${headline}`;
   return kind === "begun" || notice?.lastsMs === 0 ? headline : `Over: ${headline}`;
 };
 
 function partOf(entry: NoticeEntry): string {
   const { kind, notice } = entry;
   const headline = lineOf(headlineOf(entry));
-  if (notice === null || kind === "over") return headline;
+  if (notice === null || kind === "over" || entry.now !== undefined) return headline;
   const detail = notice.detail === "" ? [] : [lineOf(notice.detail)];
   if (kind === "passed") return [headline, ...detail].join("\n");
   const steps = notice.steps.map(({ order, because, command }, at) => {

@@ -47,6 +47,8 @@ export interface NoticeEntry {
   readonly count: number;
   /** `null`: this proxy never saw it, but another one told it. */
   readonly notice: Notice | null;
+  /** Of one that has ended: the headline of the trouble that has taken its place. Absent: there is none. */
+  readonly now?: string;
 }
 
 /** What is away for so long only is still there. */
@@ -114,4 +116,14 @@ export function entryOf(matter: Matter, to: string, told: number, isSeen: boolea
   return isOpen(told) && told >= due && isOver(matter, nowMs) && !isSeen
     ? { about, kind: "over", count: told + 1, notice }
     : null;
+}
+
+/** The headline of an outage changes with each pool that comes back. The end of one such headline is no all-clear. */
+export function withSuccessor(entry: NoticeEntry, matters: Matters, nowMs: number): NoticeEntry {
+  if (entry.kind === "begun") return entry;
+  // Of a matter that only another proxy saw, the kind is unknown.
+  const follows = ({ kind }: Notice): boolean => kind !== undefined && (entry.notice ?? { kind }).kind === kind;
+  const there = [...matters.values()].filter((matter) => follows(matter.notice) && isThere(matter, nowMs));
+  const next = there.find(({ goneMs }) => goneMs === null) ?? there.at(-1);
+  return next === undefined ? entry : { ...entry, now: next.notice.headline };
 }

@@ -16,6 +16,7 @@ import {
   observe,
   OVER_MS,
   withDue,
+  withSuccessor,
   type Matters,
   type Notice,
   type NoticeEntry,
@@ -131,7 +132,9 @@ export function look(
   const lines = new Map<string, Line>();
   const messages: NoticeMessage[] = [];
   for (const to of places) {
-    const entries = entriesFor(board, to, living, nowMs).filter(({ kind }) => kind !== "over" || !isUnsure);
+    const entries = entriesFor(board, to, living, nowMs)
+      .filter(({ kind }) => kind !== "over" || !isUnsure)
+      .map((entry) => withSuccessor(entry, matters, nowMs));
     const isBehind = [...matters].some(([about, { due }]) => count(to, about) < (due.get(to) ?? 0));
     const line = stepLine(
       board.lines.get(to) ?? NEW_LINE,

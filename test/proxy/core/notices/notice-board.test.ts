@@ -11,6 +11,7 @@ import {
   type NoticeBoard,
   type NoticeMessage,
 } from "../../../../proxy/core/notices/notice-board.ts";
+import { noticeText } from "../../../../proxy/notify/notice-text.ts";
 import type { NoticeReport } from "../../../../shared/wire/notice-report.ts";
 
 const MAIL = "mail-1";
@@ -96,7 +97,9 @@ class Site {
 
   #end(proxy: Proxy, message: NoticeMessage): void {
     proxy.sending = null;
-    if (this.takes) for (const { about, kind } of message.entries) this.told.push(`${kind}: ${about}`);
+    if (this.takes)
+      for (const { about, kind, now } of message.entries)
+        this.told.push(`${kind}: ${about}${now === undefined ? "" : ` Now: ${now}`}`);
     const ended = this.takes ? wasTold : hasFailed;
     proxy.board = ended(proxy.board, message, this.nowMs);
   }
@@ -126,6 +129,22 @@ describe("two proxies", () => {
       site.run(35);
     }
     expect(site.told).toEqual([expect.stringContaining("b and c not served")]);
+  });
+
+  it("give no all-clear while only some pools of an outage are served again", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    for (const about of ["a and b are down.", "b is down."]) {
+      site.found = [{ ...notice(about), kind: "outage" }];
+      site.run(200);
+    }
+    site.found = [];
+    expect(site.run(200).told.filter((text) => text.startsWith("over"))).toEqual([
+      "over: a and b are down. Now: b is down.",
+      "over: b is down.",
+    ]);
+    const entry = { about: "a and b are down.", kind: "over", count: 2, notice: null } as const;
+    const source = { id: "1", cluster: "shop", self: "proxy-1" };
+    expect(noticeText([entry, { ...entry, now: "b is down." }], source).subject).toMatch(/^\[shop] Still: b is down/);
   });
 
   it("give no all-clear while requests fail for a new reason, but tell both together", () => {
