@@ -67,7 +67,9 @@ export function eventText(event: ChangeEvent): EventText {
     case "address":
       return addressText(event);
     case "attention":
-      return event.isOver ? told("ok", `over: ${event.headline}`) : told("warn", `${event.headline} ${event.detail}`);
+      return event.isOver
+        ? told("ok", `no longer true: ${event.headline}`)
+        : told("warn", `${event.headline} ${event.detail}`);
     case "large-commit":
       return told("ok", `${event.pool}: ${largeCommitText(event)}`);
     case "drill": {

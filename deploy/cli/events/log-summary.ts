@@ -30,6 +30,7 @@ import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
 import { isInnerFrame, placeInApplication } from "../../../shared/runtime/application-place.ts";
 import { safeText } from "../terminal/safe-text.ts";
+import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
 import { parseJson } from "../../../shared/versioned-json.ts";
 
 export interface LogSummary {
@@ -162,6 +163,12 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       trouble(
         `the vault has pool ${text(pool)}, which no configuration has. If you need its data, write that id into the configuration again; if not, run \`hotspare pool forget ${text(pool)}\``,
       ),
+    "the host waits for its vault": (fields) => {
+      const node = text(fields["node"]);
+      return because(fields).endsWith(ONLY_STARTS)
+        ? news(`${node} starts${because(fields)}`)
+        : trouble(`${node}: the host waits for its vault${because(fields)}`);
+    },
     alarm: ({ node, pool, code, slot, reason }) =>
       trouble(`${text(node)}: alarm of pool ${text(pool)} at slot ${text(slot)}: ${text(reason)} (${text(code)})`),
     "alarm over": ({ node, pool }) => news(`${text(node)}: the alarm of pool ${text(pool)} is over`),

@@ -71,3 +71,11 @@ it("up shortens paths so that they stay paths", () => {
   const text = "Cannot find module '/my shop/util' imported from /my shop/app.ts at file:///my%20shop/jobs.ts:8";
   expect(withShortPaths(text, "/my shop")).toBe("Cannot find module './util' imported from app.ts at jobs.ts:8");
 });
+
+it.each([
+  ["its data folder is new. Nothing is to be done", "news", "host-a starts: its data"],
+  ["ENOENT", "trouble", "host-a: the host waits for its vault: ENOENT"],
+])("up blames the vault for a wait at the start only if it is the cause: %s", (reason, kind, text) => {
+  const line = JSON.stringify({ level: 40, msg: "the host waits for its vault", reason });
+  expect(summarizeLine(line, "host-a")).toMatchObject({ kind, text: expect.stringContaining(text) });
+});
