@@ -109,7 +109,7 @@ export class Handover {
     this.#refuseBusy();
     const { pool } = this.#options;
     if (!pool.serving) throw new HotspareError("HS_NOT_PRIMARY", { pool: pool.id });
-    const ranked = await this.#rank();
+    const ranked = await this.#rank(false, handover.to);
     const successors = this.#choose(handover, ranked);
     const hosts = ranked.map(({ host, unfit, slot, lagMs }) => ({ host, unfit, slot, lagMs }));
     if (request.dryRun) return { ...this.#predict(successors), hosts };
@@ -175,9 +175,9 @@ export class Handover {
 
   // --- Candidates
 
-  async #rank(doubtsVault = false): Promise<readonly Candidate[]> {
+  async #rank(doubtsVault: boolean, named: string | null = null): Promise<readonly Candidate[]> {
     const { successors, pool } = this.#options;
-    return successors.rank(await successors.ask(doubtsVault), pool.id);
+    return successors.rank(await successors.ask(doubtsVault), pool.id, named);
   }
 
   /** Returns the requested host, or all eligible ones, best first. */
@@ -219,7 +219,7 @@ export class Handover {
     ]);
     if (!pool.serving) throw new HotspareError("HS_NOT_PRIMARY", { pool: pool.id });
     // Hooks and requests take time, so the candidates are ranked again afterwards.
-    const successors = asksHooks || waited ? this.#choose(handover, await this.#rank()) : candidates;
+    const successors = asksHooks || waited ? this.#choose(handover, await this.#rank(false, handover.to)) : candidates;
     const [best] = successors;
     const { fence } = pool;
     if (best === undefined || fence === null) throw new HotspareError("HS_NOT_PRIMARY", { pool: pool.id });

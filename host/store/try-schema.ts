@@ -21,11 +21,14 @@ export interface SchemaTrial {
   readonly entries: readonly SchemaEntry[];
 }
 
-/** An entry may make the copy as many times as large as the state. */
+/** An entry may always make the copy as many times as large as the state. */
 const MAX_GROWTH = 2;
 const MIB = 1024 * 1024;
 /** Room for the entries of a small state. */
 const MIN_ROOM_BYTES = 64 * MIB;
+/** An entry that fills a new column may need far more. Trials of other pools need the disk, too, and its changes stay in memory. */
+const SPARE_SHARE = 1 / 4;
+const MAX_SPARE_BYTES = 1024 * MIB;
 const PAGES_PER_STEP = 1024;
 
 /**
@@ -33,21 +36,25 @@ const PAGES_PER_STEP = 1024;
  * @throws {HotspareError} HS_SCHEMA_REFUSED if an entry fails; HS_DATA_UNSUITABLE if the disk has no room for the trial.
  * The trial begins only if it leaves the host as much as the state has.
  */
-export async function trySchema({ file, copy, entries }: SchemaTrial): Promise<number> {
+export async function trySchema(
+  { file, copy, entries }: SchemaTrial,
+  maxSpareBytes = MAX_SPARE_BYTES,
+): Promise<number> {
   removeCopy(copy);
   const source = new DatabaseSync(file, { readOnly: true });
   try {
     source.exec("begin");
     const pageBytes = pragma(source, "page_size");
     const stateBytes = pragma(source, "page_count") * pageBytes;
-    const maxBytes = MAX_GROWTH * stateBytes + MIN_ROOM_BYTES;
-    const neededBytes = maxBytes + stateBytes + MIN_ROOM_BYTES;
+    const leastBytes = MAX_GROWTH * stateBytes + MIN_ROOM_BYTES;
+    const neededBytes = leastBytes + stateBytes + MIN_ROOM_BYTES;
     const { bavail, bsize } = statfsSync(dirname(copy));
     if (bavail * bsize < neededBytes) {
       const [needed, free] = [neededBytes, bavail * bsize].map((bytes) => Math.ceil(bytes / MIB));
       const reason = `a copy of the state on which to try new schema entries needs ${needed} MiB, and ${free} MiB are free`;
       throw new HotspareError("HS_DATA_UNSUITABLE", { directory: dirname(copy), reason });
     }
+    const maxBytes = leastBytes + Math.min(maxSpareBytes, (bavail * bsize - neededBytes) * SPARE_SHARE);
     await backup(source, copy, { rate: PAGES_PER_STEP });
     try {
       return run(copy, entries, Math.ceil(maxBytes / pageBytes));

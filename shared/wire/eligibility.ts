@@ -118,3 +118,10 @@ function notReadyReason({ role, unfit, alarm }: PoolReport): string | null {
   if (alarm !== null) return alarm;
   return role === "restoring" ? "it is restoring" : null;
 }
+
+/**
+ * Returns whether an operator may name a host that reports this in `untried`. A trial that still runs ends by itself, and
+ * where it has no room, the entry itself probably has none.
+ */
+export const mayRunUntried = (untried: string): boolean =>
+  untried.startsWith("it could not try") && !untried.includes("MiB are free");

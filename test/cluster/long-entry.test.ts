@@ -2,10 +2,12 @@
  * Applications whose new schema entry takes longer than any time limit of the cluster, or does not suit the rows, with
  * one pool on the main thread and with several in threads.
  */
+import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { until } from "../until.ts";
 import { Nodes, ON_LOOPBACK } from "./nodes.ts";
+import { processTree } from "./process-tree.ts";
 import { documentIds, Writers } from "./writers.ts";
 
 const HOSTS = ["host-a", "host-b", "host-c"];
@@ -81,6 +83,14 @@ test.each([
   expect(nodes.unexpectedEnds).toEqual([]);
 });
 
+test("failover waits for a long entry", async () => {
+  const { writers, first } = await begin(ONE);
+  await writers.stop();
+  await replaceStandbys(first, "slow");
+  await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
+  expect(await nodes.command("failover", "--yes")).toMatch(/serves pool main in epoch/);
+});
+
 test("a host that dies while it runs a long entry is replaced", async () => {
   const { writers, first } = await begin(ONE);
   await replaceStandbys(first, "slow");
@@ -107,6 +117,25 @@ test("standbys say that an entry does not suit the rows, while the old applicati
   await expect(nodes.command("switchover")).rejects.toThrow(/wrong.*UNIQUE constraint failed: documents\.space/);
   const standby = (await nodes.status()).pools[0]?.standbys[0]?.host ?? "";
   await expect(nodes.command("node", "online", standby)).rejects.toThrow(/is online, but cannot take over.*UNIQUE/);
+  await written(writers);
+  await writers.stop();
+  expect(writers.failures).toEqual([]);
+});
+
+test("the doctor's cure for an entry without a trial keeps the pool served if that entry fails", async () => {
+  const { writers, first } = await begin(ONE);
+  const next = HOSTS.find((id) => id !== first) ?? "";
+  await nodes.signal(next, "SIGTERM");
+  versions.set(next, "slow and wrong");
+  nodes.start(next);
+  // The system kills a trial that needs too much memory.
+  await until(async () => {
+    for (const { pid } of processTree(nodes.pid(next)).slice(1)) spawnSync("kill", ["-KILL", String(pid)]);
+    return (await nodes.output("status")).includes("could not try");
+  }, PATIENCE);
+  const [, cure = ""] = /run hotspare (switchover [^,]+), and keep/.exec(await nodes.output("doctor")) ?? [];
+  expect(cure).toBe(`switchover --pool main --to ${next}`);
+  await expect(nodes.command(...cure.split(" "))).rejects.toThrow(/UNIQUE constraint failed/);
   await written(writers);
   await writers.stop();
   expect(writers.failures).toEqual([]);

@@ -15,18 +15,22 @@ const large = (mebibytes: number): SchemaEntry => ({
     insert into large select i, zeroblob(1048576) from count`,
 });
 
-const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
-  "2": SEEN,
-  slow: {
-    id: "slow",
-    sql: `create table slow (n integer primary key);
+const SLOW = {
+  id: "slow",
+  sql: `create table slow (n integer primary key);
       with recursive count (i) as (select 1 union all select i + 1 from count where i < 25000000)
       insert into slow select max(i) from count`,
-  },
+};
+const WRONG = { id: "wrong", sql: "create unique index one_for_each_space on documents (space)" };
+
+const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
+  "2": SEEN,
+  slow: SLOW,
+  "slow and wrong": { id: "slow", sql: `${SLOW.sql}; ${WRONG.sql}` },
   "40 MiB": large(40),
   "70 MiB": large(70),
   "one space": { id: "one-space", sql: "create unique index one_space on spaces (length(space))" },
-  wrong: { id: "wrong", sql: "create unique index one_for_each_space on documents (space)" },
+  wrong: WRONG,
 };
 const added = ENTRIES[process.env["HOTSPARE_TEST_APP"] ?? ""];
 

@@ -72,7 +72,8 @@ export function planTakeover(
       `${entering}, and serves pool ${pool} after that. Wait, or name another host with --to, which begins it anew`,
     );
   // Accepts any lag: a takeover that first has to replay the journal is better than none.
-  const ranked = rankHosts(config, pool, { snapshot, except: serving, maxLagMs: Number.POSITIVE_INFINITY });
+  const ranking = { snapshot, except: serving, maxLagMs: Number.POSITIVE_INFINITY, named: to };
+  const ranked = rankHosts(config, pool, ranking);
   if (to !== null && to === serving) throw refused(`${to} already serves pool ${pool}`);
   const chosen = to === null ? ranked[0] : ranked.find(({ host }) => host === to);
   if (chosen?.unfit === null && chosen.report !== null)
@@ -124,8 +125,14 @@ export function consequences(takeover: ForcedTakeover): readonly string[] {
     serving === null
       ? nobody
       : `${serving} serves pool ${pool} in epoch ${fence?.epoch}${broken === null ? " and answers" : `, but ${broken}`}. It would be deposed, and ${target} would take over. If it is healthy, use \`hotspare switchover\` to move the pool without force.`;
+  const { untried } = poolEntryIn(takeover.report, pool) ?? {};
   return [
     from,
+    ...(untried === undefined
+      ? []
+      : [
+          `${target} may fail at its new schema entries, because ${untried}. Keep a host with the old application running.`,
+        ]),
     ...(entering === null || entering.startsWith(`${target} `)
       ? []
       : [`${entering}, and would serve after that. ${target} begins it anew: better wait.`]),
@@ -149,7 +156,7 @@ export async function force(
   if (address === undefined) throw refused(`${target} is no longer configured`);
   const order = { pool, bootId: report.bootId, fence: fence?.id ?? null, cause, votes: [], planned: true };
   const body = loss === undefined ? order : { ...order, loss: { from: loss.from, to: loss.to } };
-  for (;;) {
+  for (let endMs = untilMs; ;) {
     const { outcome, fence: newest, reason } = await link.send("promote", { id: target, address }, body, ORDER_MS);
     // Also detects success after a lost response: the repeated order is then refused, because its fence is no longer
     // the newest.
@@ -157,8 +164,10 @@ export async function force(
     if (newest !== null && isServed && outcome !== "accepted") return newest;
     if (outcome !== "accepted")
       throw refused(`${target}: ${reason}${newest === null ? "" : ` (${newestText(newest)})`}`);
-    if (nowMs() >= untilMs)
-      throw refused(`${target} has begun to take over but does not serve yet. Run hotspare status`);
+    // A schema entry takes as long as it needs.
+    if (poolEntryAt(await link.snapshot(), target, pool)?.work !== undefined)
+      endMs = nowMs() + link.config.takeover.timeoutMs;
+    if (nowMs() >= endMs) throw refused(`${target} has begun to take over but does not serve yet. Run hotspare status`);
   }
 }
 

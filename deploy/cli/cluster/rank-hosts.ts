@@ -16,13 +16,15 @@ export interface Ranking {
   readonly except: string | null;
   /** A host with more lag counts as lagging. Default: as for a primary that hands over. */
   readonly maxLagMs?: number;
+  /** The host that an operator has asked for. */
+  readonly named?: string | null;
 }
 
 /** Returns all other hosts: first those that can take over, best first. */
 export function rankHosts(
   config: Config,
   pool: PoolId,
-  { snapshot, except, maxLagMs = maxLagMsOf(config) }: Ranking,
+  { snapshot, except, maxLagMs = maxLagMsOf(config), named }: Ranking,
 ): readonly Candidate[] {
   const asked = snapshot.hosts.filter(({ host }) => host.id !== except).map(toRankedHost);
   return rankSuccessors(asked, {
@@ -32,6 +34,7 @@ export function rankHosts(
     ...homeRulesOf(config, pool),
     storageFreshMs: config.health.storageMs / 2,
     maxLagMs,
+    named,
     offline: (host) => poolExclusionReason(snapshot.decisions, host, pool),
   });
 }

@@ -7,7 +7,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
 import { awaitProgram } from "./await-program.ts";
 import { force, type ForcedOrder, type ForcedTakeover } from "../cluster/forced-takeover.ts";
-import { findServing, poolEntryIn, rolesText, type ClusterClient } from "../cluster/cluster-client.ts";
+import { findServing, poolEntryAt, poolEntryIn, rolesText, type ClusterClient } from "../cluster/cluster-client.ts";
 import type { CommandContext } from "../terminal/command.ts";
 
 /** Pause between two looks for the host that serves. */
@@ -24,7 +24,9 @@ export async function forceAndAwait(
   const untilMs = nowMs() + config.takeover.timeoutMs;
   const ordered = await force(client, takeover, { ...order, untilMs, nowMs });
   await client.requestProbes(takeover.target);
-  const fence = await awaitServing(client, takeover, ordered, { untilMs, clock });
+  // The order is older than that limit if the host has run a long schema entry.
+  const servedByMs = nowMs() < untilMs ? untilMs : nowMs() + config.takeover.timeoutMs;
+  const fence = await awaitServing(client, takeover, ordered, { untilMs: servedByMs, clock });
   const { failure } = await awaitProgram(client, takeover.pool, fence);
   if (failure !== null) throw new HotspareError("HS_PROMOTE_REFUSED", { reason: failure });
   return fence;
@@ -51,7 +53,10 @@ export async function awaitServing(
     // A deposed primary may not know it yet.
     if (serving && served && served.epoch >= fence.epoch) {
       if (serving.host.id === target) return served;
-      throw failed(`${serving.host.id} serves it now, in epoch ${served.epoch}`);
+      const unfit = poolEntryAt(snapshot, target, pool)?.unfit ?? null;
+      throw failed(
+        `${serving.host.id} serves it now, in epoch ${served.epoch}${unfit === null ? "" : `. ${target}: ${unfit}`}`,
+      );
     }
     if (clock.monotonicMs() >= untilMs) throw failed(`No host has served it since: ${rolesText(snapshot, pool)}`);
     await sleep(clock, LOOK_MS);

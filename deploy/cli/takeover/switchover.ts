@@ -1,6 +1,7 @@
 /** `hotspare switchover` and `hotspare pool move`: the primary hands its pool over to another host, without a failure. */
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
+import { mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { failureText } from "../../../shared/wire/program-report.ts";
 import { findServing, poolEntryAt } from "../cluster/cluster-client.ts";
 import { findHost } from "../cluster/find-host.ts";
@@ -42,10 +43,11 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const entry = poolEntryAt(order.snapshot, successor, pool);
     const { entriesMs = 0, untried } = entry ?? {};
     const late = lateEntries(config, successor, entry);
-    const doubts = [late, entry?.shortage && `On ${successor} ${entry.shortage}`].flatMap((text) =>
+    const risk = untried && `${successor} may fail at its new schema entries, because ${untried}`;
+    const doubts = [late, risk, entry?.shortage && `On ${successor} ${entry.shortage}`].flatMap((text) =>
       text ? `${text}. ` : [],
     );
-    if (untried !== undefined)
+    if (untried !== undefined && !(order.options.to === successor && mayRunUntried(untried)))
       throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
     const refused = refusedWrites(order.snapshot, pool);

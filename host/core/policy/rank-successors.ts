@@ -8,6 +8,7 @@
 import {
   isQuarantined,
   ineligibilityOf,
+  mayRunUntried,
   unreachedProblemOf,
   vaultProblemOf,
   type EligibilityRules,
@@ -29,6 +30,8 @@ export interface SuccessorRules extends EligibilityRules, HomeRules {
   readonly storageFreshMs: number;
   /** Maximum lag: clients would wait while the host catches up. */
   readonly maxLagMs: number;
+  /** The host that an operator has asked for. It counts also if the trial of its schema entries was cut short. */
+  readonly named?: string | null | undefined;
   /** Returns why an operator took the host offline; `null` if it is online. */
   readonly offline: (host: NodeId) => string | null;
 }
@@ -59,7 +62,7 @@ function judge(replies: RankedHost, rules: SuccessorRules): Candidate {
     rules.offline(host) ??
     ineligibilityOf(report, rules) ??
     unreachedProblemOf(report) ??
-    entry?.untried ??
+    (host === rules.named && mayRunUntried(entry?.untried ?? "") ? null : entry?.untried) ??
     missingProgram(entry ?? null) ??
     vaultProblemOf(report, rules.storageFreshMs) ??
     lagReason(entry?.lagMs ?? 0, rules);

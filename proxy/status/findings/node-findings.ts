@@ -1,4 +1,5 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
+import { mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
 import { DENIED_FILES, LOST_FILES, OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
 import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
@@ -109,9 +110,8 @@ const lostFileLines = (alarms: readonly string[]): readonly FindingLine[] =>
     return alarm.includes(LOST_FILES) ? [lastingError("pools", `pool ${alarm}`, LOST_FILES_CURE)] : [];
   });
 
-const UNTRIED_CURE =
-  "give that machine what the trial lacked: room on its disk, or memory if the trial was killed. Then restart that host, which tries again at once. If the entry itself writes more than the trial allows, stop the primary: this host then takes over and runs it";
-/** Where its trial has no room, the entry itself probably has none. */
+const untriedCure = (host: string, alarm: string): string =>
+  `give that machine what the trial lacked: room on its disk, or memory if the trial was killed. Then restart that host, which tries again at once. If the entry itself writes more than the trial allows, run hotspare switchover --pool ${alarm.slice(0, alarm.indexOf(":"))} --to ${host}, and keep the old primary running: it takes the pool back if the entry fails`;
 const NO_ROOM_CURE =
   "make the room that it names on that machine; the host tries again by itself. Until then keep a host with the old application";
 
@@ -122,7 +122,7 @@ function roomLines(id: string, alarms: readonly string[]): readonly FindingLine[
       warning(
         "pools",
         `${id} gets no planned takeover of ${alarm}`,
-        alarm.includes("MiB are free") ? NO_ROOM_CURE : UNTRIED_CURE,
+        mayRunUntried(alarm.slice(alarm.indexOf(": ") + 2)) ? untriedCure(id, alarm) : NO_ROOM_CURE,
       ),
     );
   const [shortage, folder] = LITTLE_ROOM.exec(alarms.join("\n")) ?? [];

@@ -97,12 +97,13 @@ test("a standby reports a trial for which the disk has no room, and stays a cand
   expect([fitness.judge(store), fitness.untried]).toEqual([null, expect.stringMatching(/could not try.*9 MiB/)]);
 });
 
-test("a trial that reaches its own limit names that limit, and no full disk alone", async () => {
+test("a trial uses spare room for an entry that writes far more than the state has, and names its limit", async () => {
   const entries = [
     { id: "big", sql: "create table b (id integer primary key, v); insert into b values (1, zeroblob(80000000))" },
   ];
-  const trial = trySchema({ file: store.file, copy: join(folder.path, "copy.db"), entries });
-  await expect(trial).rejects.toThrow(/write more than the trial allows, which is a copy of 65 MiB/);
+  const trial = { file: store.file, copy: join(folder.path, "copy.db"), entries };
+  await expect(trySchema(trial)).resolves.toBeGreaterThan(80_000_000);
+  await expect(trySchema(trial, 0)).rejects.toThrow(/write more than the trial allows, which is a copy of 65 MiB/);
 });
 
 test("a schema entry counts as under way while its process gives signs of life", async () => {
