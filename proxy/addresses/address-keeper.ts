@@ -16,6 +16,7 @@ import type { Datagrams } from "../../shared/net/datagrams.ts";
 import type { KeyRing } from "../../shared/signature/key-ring.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import {
+  holderRulesOf,
   BEAT_MS,
   mayMisleadRoute,
   newHolderState,
@@ -392,13 +393,6 @@ export class AddressKeeper {
 
   get #rules(): HolderRules {
     const { self, config } = this.#options;
-    const { proxies, pools, health } = config();
-    return {
-      self,
-      proxies: proxies.map(({ id }) => id),
-      addresses: this.#ips,
-      pools: pools.length,
-      timeoutMs: health.timeoutMs,
-    };
+    return holderRulesOf(config(), self, this.#ips);
   }
 }

@@ -2,7 +2,6 @@
 import type { Registry } from "prom-client";
 import { rest, type Clock } from "../../shared/clock.ts";
 import { isKnownLag, SAMPLE_MS, type DayHistory, type Measured } from "./day-history.ts";
-import type { Attention } from "./findings/attention-of.ts";
 import type { ProxyStatus } from "./proxy-status.ts";
 
 export interface MeasureOptions {
@@ -11,7 +10,11 @@ export interface MeasureOptions {
   readonly status: () => ProxyStatus;
   /** The metrics of all processes that carry requests. */
   readonly metrics: () => Promise<Registry>;
-  readonly attention: Attention;
+  /** `look` gets each status that was measured, and `glance` is called at each count in between. */
+  readonly attention: {
+    readonly look: (status: ProxyStatus) => void;
+    readonly glance: (status: () => ProxyStatus) => void;
+  };
 }
 
 /** Each count asks all workers for their metrics. */

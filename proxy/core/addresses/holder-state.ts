@@ -2,6 +2,7 @@
  * What one proxy knows of the holders of floating addresses: its own fitness and claims, and the last beat of each other
  * proxy. Each proxy decides alone, by the same rule, from the same beats. Pure.
  */
+import type { Config } from "../../../shared/config/settings/config.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 
 /** Time between two beats of a proxy. */
@@ -124,6 +125,18 @@ export interface HolderRules {
   /** `health.timeout`, which operators raise on busy machines. Absent: the default. */
   readonly timeoutMs?: number;
 }
+
+export const holderRulesOf = (
+  { proxies, pools, health }: Config,
+  self: NodeId,
+  addresses: readonly string[],
+): HolderRules => ({
+  self,
+  proxies: proxies.map(({ id }) => id),
+  addresses,
+  pools: pools.length,
+  timeoutMs: health.timeoutMs,
+});
 
 export interface HolderState {
   readonly own: HolderFitness;
