@@ -124,6 +124,6 @@ export function withSuccessor(entry: NoticeEntry, matters: Matters, nowMs: numbe
   // Of a matter that only another proxy saw, the kind is unknown.
   const follows = ({ kind }: Notice): boolean => kind !== undefined && (entry.notice ?? { kind }).kind === kind;
   const there = [...matters.values()].filter((matter) => follows(matter.notice) && isThere(matter, nowMs));
-  const next = there.find(({ goneMs }) => goneMs === null) ?? there.at(-1);
+  const next = there.find(({ goneMs }) => goneMs === null) ?? there.findLast(({ due }) => due.size > 0);
   return next === undefined ? entry : { ...entry, now: next.notice.headline };
 }

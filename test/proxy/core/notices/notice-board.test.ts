@@ -147,6 +147,15 @@ describe("two proxies", () => {
     expect(noticeText([entry, { ...entry, now: "b is down." }], source).subject).toMatch(/^\[shop] Still: b is down/);
   });
 
+  it("take a short gap of another pool for no outage that goes on", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.found = [{ ...DOWN, kind: "outage" }];
+    site.run(200).found = [];
+    site.run(52).found = [{ ...notice("b is down."), kind: "outage" }];
+    site.run(5).found = [];
+    expect(site.run(200).told).toEqual([BEGUN, OVER]);
+  });
+
   it("give no all-clear while requests fail for a new reason, but tell both together", () => {
     const site = new Site("proxy-1", "proxy-2");
     site.found = [DOWN];
