@@ -43,7 +43,7 @@ import type { AdminActions } from "./admin/admin.ts";
 import { logNoTemporaryFile } from "./admin/log-event.ts";
 import { temporarySpoolFiles } from "./relay/upstream/spool-file.ts";
 import { heartbeatCaller } from "./notify/call-heartbeat.ts";
-import { noticeSender } from "./notify/send-notice.ts";
+import { noticeSender, prepareSending } from "./notify/send-notice.ts";
 import { HandshakeTrials } from "./nodes/handshake-trials.ts";
 import { startProxy } from "./proxy.ts";
 import { collectInOneThread, growV8YoungGeneration } from "../shared/runtime/v8-heap.ts";
@@ -93,6 +93,7 @@ export async function runProxy(
   const own = config.proxies.find((proxy) => proxy.id === id);
   // Before any client meets this process, which could not keep it.
   if (predecessor !== null && own !== undefined) await requireFreePorts(listeners, own);
+  await prepareSending(config.notify);
   const decided = new DecisionApplier({ file: config.file, env: process.env, clock: systemClock, log });
   const members = watchMembers(config.vault.directory, { clock: systemClock, random: systemRandom });
   let { hosts } = config;

@@ -25,6 +25,15 @@ export const noticeSender =
     return failure && withoutSecrets(failure, way);
   };
 
+/**
+ * Loads what these ways need. The first message goes out during trouble, and a proxy that loads a library then sends no beats
+ * meanwhile, so that another one takes its floating addresses.
+ */
+export async function prepareSending(ways: readonly Pick<NotifyConfig, "type">[]): Promise<void> {
+  if (ways.some(({ type }) => type === "mail")) await import("nodemailer");
+  if (ways.some(({ type }) => type !== "mail")) await fetch("data:,");
+}
+
 /** Names the place for people. The path of a URL is its secret. */
 export const nameOf = (way: NotifyConfig): string =>
   way.type === "mail" ? way.to : `${way.type} at ${new URL(way.url.reveal()).host}`;

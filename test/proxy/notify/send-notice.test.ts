@@ -1,4 +1,5 @@
 /** Messages to a real mail server and a real HTTP server: texts stay texts, and no error shows a secret. */
+import { execFileSync } from "node:child_process";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { NotifyConfig } from "../../../shared/config/settings/config.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
@@ -110,4 +111,16 @@ describe("a message to a URL", () => {
     expect(heartbeat && (await heartbeatCaller(systemClock)(heartbeat, signal))).toBeNull();
     expect(hook.arrived).toMatchObject([{ method: "GET", path: "/ping/1" }]);
   });
+});
+
+it.each([
+  [[], false],
+  [[{ type: "webhook" }], true],
+])("a proxy with the ways %j has loaded the client for webhooks before its first message: %s", (ways, expected) => {
+  const module = new URL("../../../proxy/notify/send-notice.ts", import.meta.url);
+  const program = `await (await import("${module.href}")).prepareSending(${JSON.stringify(ways)});
+    console.log(process.moduleLoadList.some((name) => name.includes("undici")));`;
+  expect(execFileSync(process.execPath, ["--input-type=module", "-e", program], { encoding: "utf8" })).toBe(
+    `${expected}\n`,
+  );
 });
