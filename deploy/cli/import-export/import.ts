@@ -101,6 +101,8 @@ async function run(file: string, options: ImportOptions, context: CommandContext
     const host = findHost(config, options.host ?? (await hostHere(config, pool, context.clock)));
     const app = await loadApp(appName(options.app ?? pool.app), dirname(config.file));
     if (!options.json) for (const line of unmended(problems, source, app.schema)) context.warn(line);
+    // These would only hide the reason of a refusal.
+    problems = problems.filter(({ suggestion }) => !app.schema.some(({ sql }) => sql.trim() === suggestion?.trim()));
     await importInto({ config, pool, host, app }, source, { ...options, without }, context);
   } catch (error) {
     // They may explain a refusal. If the import succeeds, the application has mended them.

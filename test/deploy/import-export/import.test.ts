@@ -692,3 +692,12 @@ describe("hotspare import --schema", () => {
     expect((await importFile("--without", "g", "--dry-run")).code).toBe(0);
   });
 });
+
+it("a refused import does not repeat the problems that the application has mended as suggested", async () => {
+  makeFile(source, "create table t (id text primary key); insert into t values (null)");
+  const { out } = await pool.run("import", source, "--schema", "--json");
+  makeApp(app, (JSON.parse(out) as { readonly schema: Parameters<typeof makeApp>[1] }).schema);
+  const { err } = await importFile();
+  expect(err).toContain("its key is NULL");
+  expect(err).not.toContain("instead:");
+});
