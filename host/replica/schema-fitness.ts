@@ -52,6 +52,7 @@ export class SchemaFitness {
   #trialMs: number | null = null;
   /** What was known when the host began to run the entries. */
   #before: Pick<SchemaFitness, "untried" | "trialMs"> = { untried: null, trialMs: null };
+  #beganMs = 0;
 
   constructor(options: SchemaFitnessOptions) {
     this.#options = options;
@@ -100,12 +101,15 @@ export class SchemaFitness {
     const { untried, trialMs } = this;
     this.stop();
     this.#before = { untried, trialMs };
+    this.#beganMs = this.#options.clock.monotonicMs();
   }
 
   /** Remembers a failed attempt, if a schema entry was refused: only that fails again, until the rows change. */
   failed(store: Store, error: unknown): void {
-    // The entries still wait, and will take as long at the next takeover.
-    this.#trialMs = this.#before.trialMs;
+    // The entries still wait. With the rows that came after the trial they may have run for longer.
+    const { trialMs } = this.#before;
+    const ranMs = Math.round(this.#options.clock.monotonicMs() - this.#beganMs);
+    this.#trialMs = trialMs === null ? null : Math.max(trialMs, ranMs);
     if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") {
       this.#untried = this.#before.untried;
       if ((this.#untried ?? this.#trialMs) !== null) this.#nextTrialMs = this.#options.clock.monotonicMs();

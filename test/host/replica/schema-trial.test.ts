@@ -89,6 +89,18 @@ test("a host whose entries were interrupted keeps what it knew of them, and trie
   expect([fitness.untried, fitness.trialMs, asked.length]).toEqual([null, 180_000, 3]);
 });
 
+test("a host whose entries ran for longer than their trial before an interruption reports the longer time", async () => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  fitness.judge(store);
+  await clock.pass(4000);
+  asked[0]?.resolve(DONE);
+  await settled();
+  fitness.begins();
+  await clock.pass(25_000);
+  fitness.failed(store, new HotspareError("HS_NOT_PRIMARY", { pool: POOL }));
+  expect(fitness.trialMs).toBe(25_000);
+});
+
 test("a standby reports a trial for which the disk has no room, and stays a candidate", async () => {
   const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
   fitness.judge(store);
