@@ -20,7 +20,7 @@ export const poolForget: CommandOperation = {
     return {
       question: `Forget pool ${pool} in this cluster?`,
       effects: [
-        "The cluster removes it from its configuration.",
+        `The cluster removes pool ${pool} from its configuration.`,
         "Its folder stays in the vault, and can be attached again.",
       ],
       button: `Forget ${pool}`,
