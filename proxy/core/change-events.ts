@@ -163,7 +163,9 @@ export function poolEvents(
     events.push({ type: "pool", pool, from: before.state, state, cause });
   }
   if (state === "serving" && claim !== null && (before.state !== state || before.claim?.fence.id !== claim.fence.id)) {
-    const phases = phasesOf(before, nowMs);
+    const { overtaken } = before;
+    const isLate = overtaken?.epoch === after.epoch - 1 && nowMs < overtaken.untilMs;
+    const phases = phasesOf(isLate ? { ...before, incident: overtaken.incident } : before, nowMs);
     const entry = entryOf(hosts.get(claim.host)?.report?.body.pools ?? [], pool);
     const planned = phases !== null && entry?.isHandedOver === true && ({ isHandedOver: true } as const);
     const isOld = before.incident !== null && after.fenceSinceMs <= before.incident.detectedMs;

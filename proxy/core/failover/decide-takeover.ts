@@ -66,7 +66,14 @@ export function decideFailover(before: PoolView, inputs: FailoverInputs): Failov
   switch (opinion.type) {
     case "serving":
       return decided(
-        { ...view, opinion: "well", order: null, peerOrder: null, failedCandidates: [], incident: null },
+        {
+          ...withOvertaken(view, inputs),
+          opinion: "well",
+          order: null,
+          peerOrder: null,
+          failedCandidates: [],
+          incident: null,
+        },
         "serving",
         Number.POSITIVE_INFINITY,
       );
@@ -76,6 +83,14 @@ export function decideFailover(before: PoolView, inputs: FailoverInputs): Failov
     case "lost":
       return decideTakeover({ ...startIncident(view, opinion, inputs), opinion: opinion.type }, inputs);
   }
+}
+
+function withOvertaken(view: PoolView, { nowMs, settings }: FailoverInputs): PoolView {
+  const { incident, order, peerOrder, claim, epoch } = view;
+  const isAgainstIt = order === null ? peerOrder !== null : order.fence === claim?.fence.id;
+  return incident === null || !isAgainstIt
+    ? view
+    : { ...view, overtaken: { incident, epoch, untilMs: nowMs + settings.takeoverMs } };
 }
 
 /** Drops earlier agreements and orders, which have lost their purpose. */

@@ -107,6 +107,8 @@ export interface PoolView {
   readonly order: PendingOrder | null;
   readonly failedCandidates: readonly FailedCandidate[];
   readonly incident: LossIncident | null;
+  /** A loss that ended because the primary answered again, while an order against it was under way. That order may still succeed. */
+  readonly overtaken?: { readonly incident: LossIncident; readonly epoch: number; readonly untilMs: number };
   readonly opinion: Opinion;
   readonly standbyVotes: readonly StandbyVote[];
   /** The standbys that this proxy last asked for a vote. */
