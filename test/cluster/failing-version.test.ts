@@ -80,10 +80,14 @@ test("a pool whose application fails each write is failing, and the cure of doct
   await until(async () => (await nodes.status()).pools[0]?.state === "failing");
   await expect(nodes.command("status")).rejects.toThrow("ended with 69");
   await expect(nodes.command("failover")).rejects.toThrow("but the program fails its writes");
-  const [, cure = ""] = /hotspare (switchover\s.*?)\s+<host>/s.exec(await nodes.output("doctor")) ?? [];
+  const advice = await nodes.output("doctor");
+  const [, cure = ""] = /hotspare (switchover\s.*?)\s+<host>/s.exec(advice) ?? [];
   await nodes.command(...cure.split(/\s+/), "host-a");
   expect(await write()).toBe(200);
   await until(async () => !(await nodes.output("status")).includes("fails its writes"));
+  const [, bad = ""] = /hotspare\s+node\s+offline\s+(\S+)/.exec(advice) ?? [];
+  await nodes.command("node", "offline", bad);
+  expect((await nodes.status()).hosts.find(({ id }) => id === bad)?.offline).toEqual(expect.any(String));
 });
 
 test("a switchover fails if the new version listens and answers nobody, and its advice brings the answers", async () => {

@@ -93,10 +93,11 @@ function failingWrites(id: string, primary: string | null, why: string): Finding
   const move = `hotspare switchover --pool ${id}`;
   const first = `look for the cause in the log of ${primary}, and at what the program depends on`;
   const then = "If another host still has a version that works, move the pool there";
+  const keepAway = `Then run hotspare node offline ${primary} until it has that version, too: the next takeover may choose it`;
   const otherwise = "Otherwise correct it, and restart the hosts one by one";
-  const advice = `${first}. ${then}: ${move} --to <host>. ${otherwise}`;
+  const advice = `${first}. ${then}: ${move} --to <host>. ${keepAway}. ${otherwise}`;
   const line = lastingError(SUBJECT, `pool ${id} accepts no writes: ${why}`, advice, { states: [trouble.program(id)] });
-  const correct = step(`Look for the cause in the log of ${primary}.`, `${then}. ${otherwise}.`, move);
+  const correct = step(`Look for the cause in the log of ${primary}.`, `${then}. ${keepAway}. ${otherwise}.`, move);
   return { ...bad(`The program of ${id} fails its writes.`, why, correct), lines: [line] };
 }
 
