@@ -47,7 +47,7 @@ export interface NoticeEntry {
   readonly count: number;
   /** `null`: this proxy never saw it, but another one told it. */
   readonly notice: Notice | null;
-  /** Of one that has ended: the headline of the trouble that has taken its place. Absent: there is none. */
+  /** The headline of the trouble that has taken the place of an ended matter. Absent: there is none. */
   readonly now?: string;
 }
 
@@ -121,7 +121,7 @@ export function entryOf(matter: Matter, to: string, told: number, isSeen: boolea
 /** The headline of an outage changes with each pool that comes back. The end of one such headline is no all-clear. */
 export function withSuccessor(entry: NoticeEntry, matters: Matters, nowMs: number): NoticeEntry {
   if (entry.kind === "begun") return entry;
-  // Of a matter that only another proxy saw, the kind is unknown.
+  // This proxy does not know the kind of a matter that only another one saw.
   const follows = ({ kind }: Notice): boolean => kind !== undefined && (entry.notice ?? { kind }).kind === kind;
   const there = [...matters.values()].filter((matter) => follows(matter.notice) && isThere(matter, nowMs));
   const next = there.find(({ goneMs }) => goneMs === null) ?? there.findLast(({ due }) => due.size > 0);
