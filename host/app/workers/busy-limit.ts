@@ -5,8 +5,9 @@
  */
 import { writeSync } from "node:fs";
 import type { Clock } from "../../../shared/clock.ts";
+import { nearestPlace } from "../../../shared/runtime/application-place.ts";
 import { killSelf } from "../../../shared/runtime/kill-self.ts";
-import { type CurrentJob, CURRENT_JOB } from "./current-job.ts";
+import { BUSY_JOB, type BusyJob } from "./current-job.ts";
 import { sendNotice } from "./worker-notices.ts";
 import { Session } from "node:inspector";
 
@@ -46,8 +47,8 @@ export class BusyLimit {
     const found = Atomics.load(this.#looks, LEFT);
     if (found === 1) this.#end(await findBusyJob(this.#clock));
     if (found > 1 && Atomics.add(this.#looks, UNANSWERED, 1) >= BUSY_LOOKS) {
-      const job = await findBusyJob(this.#clock);
-      if (job !== null) sendNotice({ type: "job", ...job, reason: null });
+      const busy = await findBusyJob(this.#clock);
+      if (busy?.job !== undefined) sendNotice({ type: "job", ...busy.job, reason: null });
     }
     this.#isWatching = false;
     if (found === 0) return;
@@ -57,12 +58,14 @@ export class BusyLimit {
     this.#lookLater();
   }
 
-  #end(job: CurrentJob | null): never {
+  #end(busy: BusyJob | null): never {
+    const [job, place] = [busy?.job ?? null, nearestPlace(busy)];
+    const at = place === null ? "" : ` at ${place}`;
     const what = job === null ? "the process was kept busy" : `job ${job.name} (${job.id}) kept its process busy`;
-    const reason = "it kept its process busy beyond its time limit";
+    const reason = `it kept its process busy beyond its time limit${at}`;
     if (job !== null) sendNotice({ type: "job", ...job, reason });
     // Synchronous, because this process ends now.
-    writeSync(STANDARD_ERROR, `Error: ${what} beyond the time limit of a job\n`);
+    writeSync(STANDARD_ERROR, `Error: ${what} beyond the time limit of a job${at}\n`);
     killSelf();
   }
 }
@@ -71,22 +74,22 @@ export class BusyLimit {
 const ANSWER_MS = 500;
 
 /**
- * Asks the main thread, from another thread of the same process, which job keeps it busy. Returns `null` if it does not
- * answer, or no job keeps it busy.
+ * Asks the main thread, from another thread of the same process, what keeps it busy. Returns `null` if it does not
+ * answer.
  */
-function findBusyJob(clock: Clock): Promise<CurrentJob | null> {
+function findBusyJob(clock: Clock): Promise<BusyJob | null> {
   return new Promise((resolve) => {
     const session = new Session();
-    const end = (job: CurrentJob | null): void => {
+    const end = (busy: BusyJob | null): void => {
       cancel();
       session.disconnect();
-      resolve(job);
+      resolve(busy);
     };
     const cancel = clock.after(ANSWER_MS, () => end(null));
     try {
       session.connectToMainThread();
-      session.post("Runtime.evaluate", { expression: CURRENT_JOB, returnByValue: true }, (error, answer) =>
-        end(error === null ? ((answer.result.value as CurrentJob | undefined) ?? null) : null),
+      session.post("Runtime.evaluate", { expression: BUSY_JOB, returnByValue: true }, (error, answer) =>
+        end(error === null ? ((answer.result.value as BusyJob | undefined) ?? null) : null),
       );
     } catch {
       // A process that is busy must end also if nobody can say why.

@@ -41,5 +41,10 @@ export function onlyJob(): CurrentJob | null {
 /** Returns `null` if the code belongs to no job. */
 export const currentJob = (): CurrentJob | null => place[Symbol.for(KEY)]?.() ?? null;
 
-/** The same for `Runtime.evaluate`. */
-export const CURRENT_JOB = `globalThis[Symbol.for("${KEY}")]?.()`;
+export interface BusyJob {
+  readonly job?: CurrentJob;
+  readonly stack: string;
+}
+
+/** For `Runtime.evaluate`, which interrupts the code: its job and its stack. */
+export const BUSY_JOB = `({ job: globalThis[Symbol.for("${KEY}")]?.(), stack: new Error("busy").stack })`;

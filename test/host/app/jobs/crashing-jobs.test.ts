@@ -10,7 +10,8 @@ test("a job that keeps its process busy beyond its time is ended with the proces
   await add("gated", { data: "/nowhere" });
   await add("busy");
   const busy = async () => (await jobs()).find(({ name }) => name === "busy");
-  await until(async () => (await busy())?.error === "it kept its process busy beyond its time limit", { everyMs: 20 });
+  await until(async () => typeof (await busy())?.error === "string", { everyMs: 20 });
+  expect((await busy())?.error).toMatch(/^it kept its process busy beyond its time limit at .*job-worker\.ts:\d+:\d+$/);
   const gated = (await jobs()).find(({ name }) => name === "gated");
   expect(gated?.error).toBe(`its process ended while it ran, because of job ${(await busy())?.id}`);
   await ask("jobs", { method: "DELETE" });
