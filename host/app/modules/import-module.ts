@@ -8,6 +8,7 @@ import { registerHooks } from "node:module";
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../../shared/errors.ts";
+import { linesIn } from "../../../shared/local-files.ts";
 import { withPath } from "../../../shared/runtime/application-place.ts";
 import { noteApplicationFile } from "../../store/schema/entry-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
@@ -20,6 +21,7 @@ const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs
 const BESIDE = ". Put the application below the folder in which Hotspare is installed; see docs/install.md";
 const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$/;
 const AS_TYPE = ". If that is a type, write `type` before its name in the import";
+const MISSING_MODULE = /^Cannot find (?:module|package) '(.+)' imported from (\/.+\.[cm]?[jt]s)$/;
 const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 50;
 
@@ -40,6 +42,7 @@ export async function importModule(url: string): Promise<Readonly<Record<string,
 
 /** Adds what Node.js leaves out. Also for modules that an application imports later, as a loader of routes does. */
 export function explainImport(error: unknown): unknown {
+  if (error instanceof Error && MISSING_MODULE.test(error.message)) error.message += lineOfImport(error.message);
   const meant = meantFile(error);
   if (meant !== null && error instanceof Error)
     error.message += `. An import needs the whole name of its file: ${meant}`;
@@ -47,6 +50,15 @@ export function explainImport(error: unknown): unknown {
   if (error instanceof SyntaxError && MISSING_NAME.test(error.message)) error.message += AS_TYPE;
   const place = error instanceof SyntaxError ? placeOf(error) : null;
   return place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
+}
+
+/** Node.js names only the file that imports. Returns `:` and the line; empty if it is in doubt. */
+function lineOfImport(message: string): string {
+  const [, missing = "", file = ""] = MISSING_MODULE.exec(message) ?? [];
+  const isImport = (line: string): boolean =>
+    /\b(?:from|import)[\s(]*["']([^"']+)/.exec(line)?.[1]?.split("/").includes(basename(missing)) === true;
+  const [found, other] = linesIn(file).flatMap((line, at) => (isImport(line) ? [at + 1] : []));
+  return found === undefined || other !== undefined ? "" : `:${found}`;
 }
 
 /** Bundlers guess the ending of a file, and Node.js does not. `null`: the error has another cause. */

@@ -62,7 +62,7 @@ describe("loading an application", () => {
       expect.stringContaining("whole name of its file: util.ts"),
       expect.stringContaining("whole name of its file: util.ts"),
       expect.stringContaining("whole name of its file: lib/index.js"),
-      expect.not.stringContaining("whole name"),
+      expect.stringMatching(/app3\.ts:1(?!.*whole name)/),
     ]);
   });
 
