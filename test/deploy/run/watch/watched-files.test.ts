@@ -48,3 +48,20 @@ it("a server that builds the same code again is not started anew, but after a de
   rmSync(source);
   await until(() => seen.includes(source));
 });
+
+it("a JSON file counts if the application imports it, and not if it only writes it", async () => {
+  const [folder, file] = [join(root, "with-json"), join(root, "hotspare.yaml")];
+  const [app, prices, report] = [join(folder, "app.ts"), join(folder, "prices.json"), join(folder, "report.json")];
+  mkdirSync(folder);
+  writeFileSync(app, 'import prices from "./prices.json" with { type: "json" };\nsave("./report.json");');
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, app }));
+  const seen: string[] = [];
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
+  writeFileSync(report, "{}");
+  await until(() => {
+    writeFileSync(prices, "{}");
+    return seen.length > 1;
+  });
+  expect(new Set(seen)).toEqual(new Set([prices]));
+});
