@@ -64,7 +64,9 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
   const missing = await patiently(context, "checking the vault", () => missingParts(options));
   if (ask !== null && missing.length > 0) print(`\n${template}`);
   if (missing.length > 0 && !yes && !(await agrees(missing, context))) return print("Nothing was created.");
-  if (yes) for (const part of missing.filter((text) => text.includes(ANOTHER_SECRET))) context.warn(`missing: ${part}`);
+  // Nobody may read the output of a script.
+  const isUnread = yes && (json || context.screen === null);
+  for (const part of missing) if (isUnread && part.includes(ANOTHER_SECRET)) context.warn(`missing: ${part}`);
   const { config, vaultId, made } = await patiently(context, "testing the vault", () => initCluster(options));
   if (json) return print(JSON.stringify({ file: config.file, vaultId, made }));
   for (const part of made) print(`created ${part}`);
@@ -73,7 +75,7 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
   print(
     made.length === 0
       ? `Nothing is missing: ${config.file}`
-      : `Ready. Next: run hotspare config check --config ${file}`,
+      : `Ready. Next: run hotspare ${config.vault.members.length > 0 ? "vault" : "config"} check --config ${file}`,
   );
 }
 
@@ -95,7 +97,7 @@ function startMembers({ file, secret, vault }: Config): string {
     ({ id, address }) => `  on ${address.host}: ${commandLine("hotspare", "member", "--id", id, "--config", file)}`,
   );
   return [
-    `The vault will be on the disks of ${vault.members.map(({ id }) => id).join(", ")}. Copy ${files} to these machines, and start their members, as a service or so:`,
+    `The vault will be on the disks of ${vault.members.map(({ id }) => id).join(", ")}. Copy ${files} to these machines, and start their members, as the unit hotspare-member@<id> or by hand:`,
     ...commands,
     `Then run ${commandLine("hotspare", "init", "--config", file)} again.`,
   ].join("\n");

@@ -46,7 +46,7 @@ export function vaultFindings(facts: DoctorFacts): readonly FindingLine[] {
     ...orOk(
       fitness(vault, facts),
       SUBJECT,
-      `${directory} is this cluster's, on ${mount.type}; a name is created exactly once`,
+      `${directory} is this cluster's${facts.members.length > 0 ? "" : `, on ${mount.type}`}; a name is created exactly once`,
     ),
     ...mountFindings(mount, facts),
     ...space(vault, facts),
