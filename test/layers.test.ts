@@ -64,6 +64,7 @@ const LAYERS: readonly string[] = [
   "host/app/body",
   "host/app/modules",
   "host/app/calls",
+  "host/app/calls/responses",
   "host/voting",
   "host/replica",
   "host/checkpoint",

@@ -20,6 +20,7 @@ import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
 import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
+import { watchMissedValue } from "./calls/missed-value.ts";
 import { LISTENER_FAILED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
@@ -152,10 +153,13 @@ export class AppPool implements Pool {
     const run = this.#checked(given, { isWrite: true, trace, request: this.#lineOf(from) });
     this.#checkOpen();
     const origin = NO_REQUEST;
-    if (from === null) return resultOf<T>(await this.#access.write({ key: null, run, origin }));
-    if (typeof from === "string")
-      return resultOf<T>(await this.#access.write({ key: textKey(from, name), run, origin }));
-    return resultOf<T>(await this.#writeFor(this.#requireScope(from), name, run));
+    const { value, lsn, replayed } = await (from === null || typeof from === "string"
+      ? this.#access.write({ key: from === null ? null : textKey(from, name), run, origin })
+      : this.#writeFor(this.#requireScope(from), name, run));
+    const result = { value: JSON.parse(value) as T, lsn, replayed };
+    if (this.#watch?.results?.take() !== true) return result;
+    const { slips } = this.#watch;
+    return watchMissedValue(result, (field, place) => slips.missedValue(field, place, this.#lineOf(from)));
   }
 
   async #read<T>(from: FastifyRequest | "linearizable" | "local", given: ReadRun<T>): Promise<T> {
@@ -279,12 +283,6 @@ function namedConsistency(name: "linearizable" | "local"): Consistency {
   return { type: name };
 }
 
-const resultOf = <T>({ value, lsn, replayed }: Written): WriteResult<T> => ({
-  value: JSON.parse(value) as T,
-  lsn,
-  replayed,
-});
-
 const needsFunction = (call: string): string =>
   `it needs a function after its first argument, as in pool.${call}(request, (db) => …)`;
 
@@ -305,6 +303,8 @@ interface ApplicationWatch {
   /** Calls outside of requests. */
   readonly background: PoolCalls;
   readonly reads: TraceBudget;
+  /** `null`: the application is a part of Hotspare. */
+  readonly results: TraceBudget | null;
   readonly databases: CheckedDbs;
   readonly slips: SlipLog;
 }

@@ -53,6 +53,8 @@ import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, isWarmUp, misplacedRule, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
 import { warnOfListening } from "./calls/warn-of-listening.ts";
+import { watchPromisedParts } from "./calls/responses/promised-parts.ts";
+import { watchSilentRoutes } from "./calls/responses/silent-routes.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
 import { RequestScope, SAFE_METHODS } from "./request-scope.ts";
@@ -110,6 +112,7 @@ export class AppServer {
     const watch = {
       background,
       reads: new TraceBudget(clock),
+      results: isOfUser ? new TraceBudget(clock) : null,
       databases: new CheckedDbs(slips, isOfUser),
       slips,
       clock,
@@ -128,7 +131,13 @@ export class AppServer {
     if (isOfUser) blameApplication(() => PoolCalls.present?.request ?? null);
     const writerOf = (request: FastifyRequest): RequestScope | null =>
       SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
-    if (isOfUser) watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
+    if (isOfUser) {
+      watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
+      watchPromisedParts(server.fastify, (part, request) =>
+        slips.promised(part, pool.scopeOf(request)?.calls, request),
+      );
+      watchSilentRoutes(server.fastify, clock, (by, request) => slips.silent(by, request));
+    }
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
     warnOfListening(server.fastify, options.log, () => !registration.isOver);

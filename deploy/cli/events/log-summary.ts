@@ -13,12 +13,15 @@ import {
   JOB_UNAWAITED,
   KEY_DOUBTFUL,
   LISTENER_FAILED,
+  PROMISE_SENT,
+  ROUTE_SILENT,
   ROWID_STALE,
   SLIP_FAILED,
   SLIP_INSIDE,
   SLIP_UNUSED,
   STEP_RENAMED,
   SLIP_WAITED,
+  VALUE_MISSED,
   VALUES_MISSING,
   WRITE_KEYLESS,
   WRITE_NESTED,
@@ -239,6 +242,10 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),
     [LISTENER_FAILED]: (fields) =>
       mistake(`the listener of ${text(fields["of"] ?? "pool")}.on("${text(fields["event"])}") failed`, fields),
+    [PROMISE_SENT]: (fields) => mistake(`${requestOf(fields)}: an \`await\` is missing in the route`, fields),
+    [ROUTE_SILENT]: (fields) => mistake(`${requestOf(fields)} gets no response from the route`, fields),
+    [VALUE_MISSED]: (fields) =>
+      mistake(`${prefixOf(fields["request"])}the result of pool.write gives undefined`, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>

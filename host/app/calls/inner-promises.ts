@@ -77,5 +77,6 @@ export class InnerPromises {
   }
 }
 
-const stateOf = (promise: Promise<unknown>): string | undefined =>
+/** `undefined`: it is fulfilled. */
+export const stateOf = (promise: Promise<unknown>): string | undefined =>
   STATE.exec(inspect(promise, { depth: 0, customInspect: false, colors: false }))?.[1];

@@ -6,6 +6,9 @@ import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import type { PoolCalls, Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
+import { stateOf } from "./inner-promises.ts";
+import type { PromisedPart } from "./responses/promised-parts.ts";
+import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
@@ -24,6 +27,9 @@ export const WRITE_KEYLESS =
 export const JOB_KEYLESS = "a write in a job has no key, and may take effect in each attempt";
 export const JOB_UNAWAITED = "a job did not await a read, and ended without its result";
 export const STEP_RENAMED = "a step of a job has another name in each attempt, and runs again";
+export const PROMISE_SENT = "a response of the application has a promise, which the client gets as {}";
+export const ROUTE_SILENT = "a request of the application gets no response";
+export const VALUE_MISSED = "the application reads a field that the result of pool.write does not have";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
 /** Places whose calls end well are named once, and no more of them than this. */
@@ -117,6 +123,30 @@ export class SlipLog {
     const place = placeOfCall(trace, null);
     const reason = "the write of this request has not called pool.files.put(db, commit, place, content)";
     if (this.#isNew(place, FILE_UNNAMED)) this.#log.warn({ place, reason, ...fieldsOf(request) }, FILE_UNNAMED);
+  }
+
+  /** The log has other lines for a promise that has failed, and for a call of the pool without `await`. */
+  promised({ path, promise }: PromisedPart, calls: PoolCalls | undefined, request: FastifyRequest): void {
+    if (calls?.unawaited.length !== 0 || stateOf(promise) === "rejected") return;
+    const place = placeOfRoute(request);
+    const cure = path.endsWith("]") ? "Write `await Promise.all(…)` around the list" : "Write `await` before it";
+    const reason = `response${path.slice(0, MAX_LETTERS)} is a promise, which the client gets as {}. ${cure}`;
+    if (this.#isNew(place, PROMISE_SENT)) this.#log.warn({ place, reason, ...fieldsOf(request) }, PROMISE_SENT);
+  }
+
+  /** No error, because the application may wait on purpose. */
+  silent(by: Holder, request: FastifyRequest): void {
+    const cause =
+      by === "hook"
+        ? "its handler has not begun. A hook or parser without `async` must call done()"
+        : "its handler has returned nothing. Is a `return` or reply.send(…) missing?";
+    const reason = `after ${SILENT_MS / 1000} s ${cause}`;
+    this.#log.warn({ place: placeOfRoute(request), reason, ...fieldsOf(request) }, ROUTE_SILENT);
+  }
+
+  missedValue(field: string, place: string | null, request: string | null): void {
+    const reason = `\`${field.slice(0, MAX_LETTERS)}\` is in its \`value\`. Write const { value } = await pool.write(…)`;
+    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 
   staleRowid(place: string | null): void {

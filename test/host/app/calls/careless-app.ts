@@ -661,6 +661,19 @@ export default (async (app, { pool }) => {
   app.addHook("onReady", async () => void once(events, "tick").then((): unknown => JSON.parse("{")));
   app.post("/tick", () => events.emit("tick"));
   app.post("/after-response", { onResponse: async (): Promise<unknown> => JSON.parse("{") }, () => ({}));
+  app.post("/promised-list", () => ({ empty: {}, items: [1, 2].map(async (id) => await nextTurn({ id })) }));
+  app.post("/promised-field", () => ({ user: nextTurn("ann") }));
+  app.post("/empty-object", () => ({ options: {} }));
+  app.post("/whole-result", async (request) => {
+    const result = await pool.write(request, add("whole result"));
+    return { isMissing: (result as { readonly changes?: number }).changes === undefined, keys: Object.keys(result) };
+  });
+  app.post("/extended-result", async (request) =>
+    Object.assign(await pool.write(request, () => ({ id: 1 })), { id: 2, lsn: 0 }),
+  );
+  app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));
+  app.post("/silent/handler", () => undefined);
+  app.post("/silent/on-purpose", () => new Promise(() => undefined));
   app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
   app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));
   app.post("/iterator-inside", (request) => pool.write(request, (db) => ({ rows: db.prepare("select 1").iterate() })));

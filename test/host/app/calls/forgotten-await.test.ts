@@ -13,6 +13,7 @@ import { temporaryFolder } from "../../../shared/config/example-config.ts";
 interface Line {
   readonly msg: string;
   readonly place?: string;
+  readonly reason?: string;
   readonly path?: string;
   readonly address?: string;
   readonly err?: { readonly message: string };
@@ -69,6 +70,41 @@ it("an answer waits for a write without `await`, and the log names the line", as
   const [waited] = logged.filter(({ msg }) => msg.startsWith("an answer waited"));
   expect(waited?.place).toContain(placeOf("/good", "pool.write"));
   expect(missing()).toEqual([]);
+});
+
+it.each([
+  ["/promised-list", "response.items[0] is a promise"],
+  ["/promised-field", "response.user is a promise"],
+])("the log names the promise in the response of %s, and no object that is empty", async (path, reason) => {
+  expect([await post("/empty-object"), await post(path)]).toEqual(["200", "200"]);
+  await until(() => logged.length > 0);
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.reason).toContain(reason);
+  expect(logged[0]?.place).toContain(placeOf(path, path));
+});
+
+it("the log names the line that takes the result of a write for its value, and the result stays the same", async () => {
+  const answer = async (path: string): Promise<unknown> =>
+    await (await fetch(`${address}${path}`, { method: "POST" })).json();
+  expect(await answer("/extended-result")).toEqual({ value: { id: 1 }, lsn: 0, replayed: false, id: 2 });
+  expect(await answer("/whole-result")).toEqual({ isMissing: true, keys: ["value", "lsn", "replayed"] });
+  await until(() => logged.length > 0);
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.reason).toContain("`changes` is in its `value`");
+  expect(logged[0]?.place).toContain(placeOf("/whole-result", "changes"));
+});
+
+it("the log names a hook without `done` and a handler without a response, but none that awaits something", async () => {
+  const client = new AbortController();
+  for (const name of ["on-purpose", "hook", "handler"])
+    fetch(`${address}/silent/${name}`, { method: "POST", signal: client.signal }).catch(() => undefined);
+  await until(() => logged.length >= 2);
+  client.abort();
+  expect(Object.fromEntries(logged.map(({ path, reason }) => [path, reason]))).toEqual({
+    "/silent/hook": expect.stringContaining("must call done()") as string,
+    "/silent/handler": expect.stringContaining("has returned nothing") as string,
+  });
+  for (const { path = "", place } of logged) expect(place).toContain(placeOf(path, path));
 });
 
 it("the error for a write without `await` has neither the cookie nor the redirect of the success", async () => {

@@ -1,0 +1,57 @@
+/** Finds a request that waits for ever, because a hook lacks its `done()`, or a handler neither returns nor sends a response. */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
+import type { Cancel, Clock } from "../../../../shared/clock.ts";
+
+export const SILENT_MS = 5000;
+
+/** Who has the request. */
+export type Holder = "hook" | "handler";
+
+interface Watch {
+  by: Holder;
+  readonly end: Cancel;
+}
+
+/** Calls `found` at most once for each route. */
+export function watchSilentRoutes(
+  fastify: FastifyInstance,
+  clock: Clock,
+  found: (by: Holder, request: FastifyRequest) => void,
+): void {
+  /** One request of each route is watched at a time, so that load costs few timers. A route that was named stays here. */
+  const routes = new Set<object>();
+  const watches = new WeakMap<FastifyRequest, Watch>();
+  const begin = (reply: FastifyReply, route: object): void => {
+    const { request, raw } = reply;
+    const cancel = clock.after(SILENT_MS, () => {
+      // An upload may take long, and so may a response that has begun.
+      if (!request.raw.complete || raw.headersSent || reply.sent) return end();
+      watches.delete(request);
+      found(watch.by, request);
+    });
+    const end = (): void => {
+      cancel();
+      if (watches.delete(request)) routes.delete(route);
+    };
+    const watch: Watch = { by: "hook", end };
+    routes.add(route);
+    watches.set(request, watch);
+    raw.once("close", end);
+  };
+  fastify.addHook("onRequest", (request, reply, done) => {
+    const { config } = request.routeOptions;
+    if (!routes.has(config) && request.headers.upgrade === undefined) begin(reply, config);
+    done();
+  });
+  fastify.addHook("onRoute", (route) => {
+    const { handler } = route;
+    route.handler = function (request, reply) {
+      const result = handler.call(this, request, reply);
+      const watch = watches.get(request);
+      // A promise may take as long as it likes.
+      if (result !== undefined) watch?.end();
+      else if (watch !== undefined) watch.by = "handler";
+      return result;
+    };
+  });
+}
