@@ -243,7 +243,10 @@ interface Telling {
 function stepLine(line: Line, { entries, claimMs, rivals, isBehind }: Telling, self: string, nowMs: number): Line {
   if (line.isSending) return line;
   if (entries.length === 0) return { ...line, claimedMs: null, failures: isBehind ? line.failures : 0 };
-  if (nowMs < line.nextMs) return { ...line, claimedMs: null };
+  // Pools that come back one by one must not use up the messages of the hour, which would delay the end.
+  const isProgress = entries.every(({ now }) => now !== undefined);
+  const isEarly = isProgress && line.toldMs.some((ms) => nowMs - ms < LONG_GAP_MS);
+  if (isEarly || nowMs < line.nextMs) return { ...line, claimedMs: null };
   const { claimedMs, isMine } = stepClaim({ claimedMs: line.claimedMs, rivals, claimMs }, self, nowMs);
   return { ...line, claimedMs, isSending: isMine };
 }

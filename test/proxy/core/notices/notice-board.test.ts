@@ -147,6 +147,21 @@ describe("two proxies", () => {
     expect(noticeText([entry, { ...entry, now: "b is down." }], source).subject).toMatch(/^\[shop] Still: b is down/);
   });
 
+  it("gather the news of pools that come back one by one, and tell the end of the outage in time", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.found = Array.from({ length: 15 }, (_, at) => ({ ...notice(`pool ${at} is down.`), kind: "outage" }));
+    site.run(100).told.length = 0;
+    while (site.found.length > 0) {
+      site.run(35);
+      site.found = site.found.slice(1);
+    }
+    expect(site.told).toEqual([]);
+    expect(site.run(120).told.toSorted()).toEqual(
+      Array.from({ length: 15 }, () => expect.stringContaining("over: pool ") as string),
+    );
+    expect(site.told).toContain("over: pool 14 is down.");
+  });
+
   it("take a short gap of another pool for no outage that goes on", () => {
     const site = new Site("proxy-1", "proxy-2");
     site.found = [{ ...DOWN, kind: "outage" }];
