@@ -25,6 +25,7 @@ export interface ProxyMetricsSource {
   };
 }
 
+const USUAL_REASONS = ["refused", "reset", "missed", "unreachable", "hung"];
 const DURATION_BUCKETS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 export function proxyMetrics({ register, status, state }: ProxyMetricsSource): ProxyMetrics {
@@ -37,6 +38,10 @@ export function proxyMetrics({ register, status, state }: ProxyMetricsSource): P
     help: "Times that the pool was served again after a loss of its primary",
     labelNames: ["pool", "reason"],
     registers,
+    // Prometheus sees no increase in a series that begins with 1.
+    collect() {
+      for (const { id: pool } of status().pools) for (const reason of USUAL_REASONS) this.inc({ pool, reason }, 0);
+    },
   });
   const seconds = new Histogram({
     name: "hotspare_proxy_failover_duration_seconds",

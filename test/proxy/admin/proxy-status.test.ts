@@ -238,6 +238,7 @@ test("the metrics count no failover when the same primary goes on after a pause"
   const phases = { cause: "missed", detectedMs: 1, agreedMs: 1, orderedMs: 1, servingMs: 1, totalMs: 4 };
   const served = { type: "served", pool: parsePoolId("main"), host: A } as const;
   metrics.count({ ...served, epoch: 1, phases: null });
+  expect(await register.metrics()).toContain('hotspare_proxy_failover_total{pool="main",reason="missed"} 0');
   for (const epoch of [1, 1, 2, 2]) metrics.count({ ...served, epoch, phases });
   metrics.count({ ...served, epoch: 3, phases, isHandedOver: true });
   expect(await register.metrics()).toContain('hotspare_proxy_failover_total{pool="main",reason="missed"} 1');
