@@ -1,10 +1,10 @@
 /**
- * Replaces `shared/runtime/thread-url.ts` in tests that run hosts and proxies in their own process. Their threads and
+ * Replaces `shared/runtime/threads/thread-url.ts` in tests that run hosts and proxies in their own process. Their threads and
  * processes then start from the bundle, like nodes (`program.ts`).
  */
 import { join, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { threadUrl as sourceThreadUrl } from "../shared/runtime/thread-url.ts";
+import { threadUrl as sourceThreadUrl } from "../shared/runtime/threads/thread-url.ts";
 import { BUNDLE } from "./program.ts";
 import { root } from "./source-code.ts";
 

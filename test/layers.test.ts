@@ -119,6 +119,7 @@ const LAYERS: readonly string[] = [
   "shared/runtime",
   "shared/runtime/metrics",
   "shared/runtime/output",
+  "shared/runtime/threads",
   "shared/wire/transport",
   "shared/wire",
   "shared/formats/drills",

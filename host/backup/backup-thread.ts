@@ -2,7 +2,11 @@
 import { mkdirSync, rmSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { ThreadResponder, type ThreadCancel, type ThreadRequest } from "../../shared/runtime/thread-requests.ts";
+import {
+  ThreadResponder,
+  type ThreadCancel,
+  type ThreadRequest,
+} from "../../shared/runtime/threads/thread-requests.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import { NO_DECISIONS } from "../../shared/formats/revisions/decisions.ts";
 import { RevisionLog } from "../../shared/formats/revisions/revision-log.ts";

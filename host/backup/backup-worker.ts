@@ -1,9 +1,9 @@
 /** The main thread's handle of the thread that makes backups at one place. The thread starts with the first one. */
 import { Worker } from "node:worker_threads";
 import { HotspareError } from "../../shared/errors.ts";
-import { SMALL_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
-import { ThreadRequests, type ThreadResponse } from "../../shared/runtime/thread-requests.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { SMALL_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.ts";
+import { ThreadRequests, type ThreadResponse } from "../../shared/runtime/threads/thread-requests.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { Slot } from "../../shared/position.ts";
 import type { BackupRequest, BackupThreadData } from "./backup-messages.ts";
 

@@ -3,7 +3,7 @@ import type { PoolId, Sha256 } from "../../shared/ids.ts";
 import type { Slot } from "../../shared/position.ts";
 import type { BackupPlace } from "./open-place.ts";
 import { hashApart } from "../checkpoint/hash-apart.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 
 /** The only argument of `prove-main.ts`. */
 export interface ProofArgument extends BackupPlace {

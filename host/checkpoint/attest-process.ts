@@ -5,7 +5,7 @@
 import type { CheckpointId } from "../../shared/formats/checkpoint/manifest-codec.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import { hashApart, type Apart } from "./hash-apart.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 
 export interface AttestOptions extends Apart {
   readonly vaultPlace: string;

@@ -5,7 +5,7 @@
 import type { Manifest } from "../../shared/formats/checkpoint/manifest.ts";
 import type { NodeId, PoolId, Sha256 } from "../../shared/ids.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
-import type { ThreadError } from "../../shared/runtime/thread-error.ts";
+import type { ThreadError } from "../../shared/runtime/threads/thread-error.ts";
 import type { CheckpointPhase } from "./make-checkpoint.ts";
 
 /** Data with which the thread starts. */

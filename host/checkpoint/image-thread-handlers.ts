@@ -8,7 +8,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { assert, unreachable } from "../../shared/errors.ts";
 import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
-import { serializeError } from "../../shared/runtime/thread-error.ts";
+import { serializeError } from "../../shared/runtime/threads/thread-error.ts";
 import { openVault } from "../../shared/vault/open/open-vault.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
 import { stateHash } from "../store/state-hash.ts";

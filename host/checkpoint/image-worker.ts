@@ -11,9 +11,9 @@ import type { Manifest } from "../../shared/formats/checkpoint/manifest.ts";
 import { HotspareError, reasonOf, unreachable } from "../../shared/errors.ts";
 import type { Sha256 } from "../../shared/ids.ts";
 import type { Head } from "../../shared/formats/journal/head.ts";
-import { deserializeError } from "../../shared/runtime/thread-error.ts";
-import { SMALL_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { deserializeError } from "../../shared/runtime/threads/thread-error.ts";
+import { SMALL_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { ImageResponse, ImageMessage, ImageRequest, ImageThreadData } from "./image-messages.ts";
 import type { CheckpointPhase } from "./make-checkpoint.ts";
 

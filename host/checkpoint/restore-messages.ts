@@ -1,5 +1,5 @@
 /** Messages between `restore-worker.ts` on the main thread and `restore-thread.ts`. */
-import type { ThreadError } from "../../shared/runtime/thread-error.ts";
+import type { ThreadError } from "../../shared/runtime/threads/thread-error.ts";
 import type { RestoreResult, RestoreOptions, RestoreProgress, SkippedCheckpoint } from "./restore-checkpoint.ts";
 
 /** Data with which the thread starts. */

@@ -6,7 +6,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../../shared/errors.ts";
 import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
-import { serializeError, type ThreadError } from "../../shared/runtime/thread-error.ts";
+import { serializeError, type ThreadError } from "../../shared/runtime/threads/thread-error.ts";
 import { openVault } from "../../shared/vault/open/open-vault.ts";
 import { restoreCheckpoint, type RestoreResult, type SkippedCheckpoint } from "./restore-checkpoint.ts";
 import type { PackedRestored, PackedSkipped, RestoreMessage, RestoreThreadData } from "./restore-messages.ts";

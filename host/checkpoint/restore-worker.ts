@@ -2,9 +2,9 @@
 import { rmSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { HotspareError, reasonOf, unreachable } from "../../shared/errors.ts";
-import { deserializeError } from "../../shared/runtime/thread-error.ts";
-import { SMALL_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { deserializeError } from "../../shared/runtime/threads/thread-error.ts";
+import { SMALL_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { RestoreResult, RestoreOptions, RestoreProgress } from "./restore-checkpoint.ts";
 import type { PackedRestored, PackedSkipped, RestoreMessage, RestoreThreadData } from "./restore-messages.ts";
 

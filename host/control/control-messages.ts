@@ -14,7 +14,7 @@ import type { TlsMaterial } from "../../shared/tls/tls-material.ts";
 import type { VaultMark } from "../../shared/wire/transport/envelope.ts";
 import type { MessageRefused } from "../../shared/wire/transport/message-server.ts";
 import type { Request } from "../../shared/wire/messages.ts";
-import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../shared/runtime/thread-requests.ts";
+import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../shared/runtime/threads/thread-requests.ts";
 import type { CertificateConcern } from "../../shared/wire/message-fields.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { JoinBundleFiles } from "./join-bundle.ts";

@@ -14,10 +14,10 @@ import { HotspareError, isHotspareError, unreachable } from "../../shared/errors
 import type { BootId, NodeId, VaultId } from "../../shared/ids.ts";
 import type { Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { threadMetrics } from "../../shared/runtime/metrics/process-metrics.ts";
-import { ThreadResponder } from "../../shared/runtime/thread-requests.ts";
+import { ThreadResponder } from "../../shared/runtime/threads/thread-requests.ts";
 import { KeyRing, type Secret } from "../../shared/signature/key-ring.ts";
-import { SMALL_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { SMALL_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { TlsIdentity } from "../../shared/tls/tls-identity.ts";
 import type { VaultMark } from "../../shared/wire/transport/envelope.ts";
 import type { MessageRefused } from "../../shared/wire/transport/message-server.ts";

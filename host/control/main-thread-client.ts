@@ -11,7 +11,7 @@ import {
   type ThreadCancel,
   type ThreadRequest,
   type ThreadResponse,
-} from "../../shared/runtime/thread-requests.ts";
+} from "../../shared/runtime/threads/thread-requests.ts";
 import { MESSAGES, type Answer, type Request } from "../../shared/wire/messages.ts";
 import type { MainThreadCall, MainThreadMessage } from "./control-messages.ts";
 

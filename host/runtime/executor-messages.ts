@@ -2,8 +2,8 @@
 import type { Config, HostConfig } from "../../shared/config/settings/config.ts";
 import type { BootId, NodeId, PoolId } from "../../shared/ids.ts";
 import type { Decisions } from "../../shared/formats/revisions/decisions.ts";
-import type { ThreadError } from "../../shared/runtime/thread-error.ts";
-import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../shared/runtime/thread-requests.ts";
+import type { ThreadError } from "../../shared/runtime/threads/thread-error.ts";
+import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../shared/runtime/threads/thread-requests.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { Request } from "../../shared/wire/messages.ts";
 import type { Sending } from "../../shared/wire/transport/message-client.ts";

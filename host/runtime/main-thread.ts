@@ -9,7 +9,7 @@ import {
   type ThreadCancel,
   type ThreadRequest,
   type ThreadResponse,
-} from "../../shared/runtime/thread-requests.ts";
+} from "../../shared/runtime/threads/thread-requests.ts";
 import type { Sending } from "../../shared/wire/transport/message-client.ts";
 import type { PeerClient, PeerMessage, PeerResult } from "../../shared/wire/transport/peer-client.ts";
 import type { HostStatusReading, StatusFileReader } from "../vault/host-status-files.ts";

@@ -3,9 +3,9 @@
  * same effect as in the host. A thread beside it proves that it works, and ends it with the host.
  */
 import { Worker } from "node:worker_threads";
-import { serializeError } from "../../shared/runtime/thread-error.ts";
-import { SMALL_THREAD_HEAP } from "../../shared/runtime/thread-heap.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { serializeError } from "../../shared/runtime/threads/thread-error.ts";
+import { SMALL_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { SchemaAnswer, SchemaArgument, SchemaRequest } from "./schema-messages.ts";
 import { openStore, type SqliteStore } from "./sqlite-store.ts";
 import type { OperationsBatch } from "./store.ts";

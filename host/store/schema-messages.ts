@@ -1,7 +1,7 @@
 /** What a host and its schema process say to one another. Both are always of one version. */
 import type { Head } from "../../shared/formats/journal/head.ts";
 import type { EncodedRecord, Operation } from "../../shared/formats/journal/record.ts";
-import type { ThreadError } from "../../shared/runtime/thread-error.ts";
+import type { ThreadError } from "../../shared/runtime/threads/thread-error.ts";
 import type { SchemaEntry } from "./schema/schema-entries.ts";
 
 /** The only argument of `schema-main.ts`. */

@@ -10,8 +10,8 @@ import { fileURLToPath } from "node:url";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import { SupervisedProcess } from "../../shared/runtime/supervised-process.ts";
-import { deserializeError } from "../../shared/runtime/thread-error.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { deserializeError } from "../../shared/runtime/threads/thread-error.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { SchemaAnswer, SchemaArgument, SchemaRequest } from "./schema-messages.ts";
 
 export interface SchemaProcessOptions extends SchemaArgument {

@@ -9,7 +9,7 @@ import { randomId, type BootId, type PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Random } from "../../shared/random.ts";
 import type { ListenerHandle, Sockets } from "../../shared/net/sockets.ts";
-import { serializeError } from "../../shared/runtime/thread-error.ts";
+import { serializeError } from "../../shared/runtime/threads/thread-error.ts";
 import { watchNetworks } from "../../shared/tls/tls-watch.ts";
 import { IssuedIdentity } from "../../shared/tls/issued-identity.ts";
 import { Networks } from "../../shared/tls/networks.ts";

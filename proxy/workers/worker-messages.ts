@@ -5,7 +5,7 @@
 import { Type, type TSchema } from "typebox";
 import type { TlsConfig } from "../../shared/config/settings/config.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
-import type { ThreadError } from "../../shared/runtime/thread-error.ts";
+import type { ThreadError } from "../../shared/runtime/threads/thread-error.ts";
 import { MessageSchema } from "../../shared/wire/message-schema.ts";
 import type { PoolRoute } from "../core/proxy-event.ts";
 import type { TrafficSettings } from "../relay/traffic.ts";

@@ -9,7 +9,7 @@ import type { Cancel, Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { SupervisedProcess } from "../../shared/runtime/supervised-process.ts";
-import { threadUrl } from "../../shared/runtime/thread-url.ts";
+import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import {
   checkFromTrafficWorker,
   type FromTrafficWorker,

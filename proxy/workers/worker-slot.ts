@@ -8,7 +8,7 @@ import { HotspareError, unreachable } from "../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../shared/runtime/supervised-process.ts";
-import { deserializeError } from "../../shared/runtime/thread-error.ts";
+import { deserializeError } from "../../shared/runtime/threads/thread-error.ts";
 import { logWorkerEnded, logWorkerStarted } from "../admin/log-event.ts";
 import type { ListenerHandle } from "../../shared/net/sockets.ts";
 import type { LentListener } from "../relay/traffic.ts";

@@ -15,7 +15,11 @@ import type {
 } from "../../host/control/control-messages.ts";
 import { ControlState } from "../../host/control/control-state.ts";
 import type { Decisions } from "../../shared/formats/revisions/decisions.ts";
-import { ThreadResponder, type ThreadCancel, type ThreadRequest } from "../../shared/runtime/thread-requests.ts";
+import {
+  ThreadResponder,
+  type ThreadCancel,
+  type ThreadRequest,
+} from "../../shared/runtime/threads/thread-requests.ts";
 import { callHandler } from "../../host/control/call-handler.ts";
 import { type Control, type ControlOptions } from "../../host/control/control.ts";
 import { writeTick } from "../../shared/runtime/write-tick.ts";

@@ -2,7 +2,7 @@
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { Semaphore } from "../../../shared/runtime/semaphore.ts";
-import { ThreadRequests } from "../../../shared/runtime/thread-requests.ts";
+import { ThreadRequests } from "../../../shared/runtime/threads/thread-requests.ts";
 import type { AppWorkerOptions, Query, WorkerPool, WorkerWritten } from "../app-worker.ts";
 import type { Change } from "../change.ts";
 import {

@@ -1,6 +1,6 @@
 /** Messages between a host and an application's worker, over the IPC channel of Node.js. */
 import type { PoolId } from "../../../shared/ids.ts";
-import type { ThreadRequest, ThreadResponse } from "../../../shared/runtime/thread-requests.ts";
+import type { ThreadRequest, ThreadResponse } from "../../../shared/runtime/threads/thread-requests.ts";
 import type { LastEnd, Query } from "../app-worker.ts";
 import type { Change } from "../change.ts";
 

@@ -6,7 +6,7 @@ import { fork, type ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { SupervisedProcess } from "../../../shared/runtime/supervised-process.ts";
-import { threadUrl } from "../../../shared/runtime/thread-url.ts";
+import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
 import { NOTICES, type WorkerNotice } from "./worker-notices.ts";
 import { type FromAppWorker, type ToAppWorker, type AppWorkerConfig, MAX_QUERIES } from "./worker-messages.ts";
 import { StringDecoder } from "node:string_decoder";

@@ -5,7 +5,7 @@
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { deadline } from "../../../shared/deadline.ts";
 import type { Log } from "../../../shared/log.ts";
-import { ThreadResponder } from "../../../shared/runtime/thread-requests.ts";
+import { ThreadResponder } from "../../../shared/runtime/threads/thread-requests.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import type { LastEnd } from "../app-worker.ts";
 import {

@@ -8,8 +8,8 @@
 import { statSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import { DatabaseSync } from "node:sqlite";
-import { SMALL_THREAD_HEAP } from "../../../shared/runtime/thread-heap.ts";
-import { threadUrl } from "../../../shared/runtime/thread-url.ts";
+import { SMALL_THREAD_HEAP } from "../../../shared/runtime/threads/thread-heap.ts";
+import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
 import type { SqliteConnection } from "./connection.ts";
 import { isFull } from "./sqlite-errors.ts";
 

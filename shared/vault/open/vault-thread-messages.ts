@@ -1,6 +1,6 @@
 /** The messages between a threaded vault and its thread. Both always have the same version, so there is no compatibility to keep. */
-import type { ThreadError } from "../../runtime/thread-error.ts";
-import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../runtime/thread-requests.ts";
+import type { ThreadError } from "../../runtime/threads/thread-error.ts";
+import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../runtime/threads/thread-requests.ts";
 import type { FileSystem } from "../mount.ts";
 import type { VaultFolder, VaultName } from "../layout.ts";
 import type { Content, PutOptions, PutResult, Range, Space } from "../vault.ts";

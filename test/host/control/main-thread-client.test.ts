@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { MainThreadClient } from "../../../host/control/main-thread-client.ts";
 import type { HotspareError } from "../../../shared/errors.ts";
 import type { MainThreadCall } from "../../../host/control/control-messages.ts";
-import type { ThreadRequest, ThreadResponse } from "../../../shared/runtime/thread-requests.ts";
+import type { ThreadRequest, ThreadResponse } from "../../../shared/runtime/threads/thread-requests.ts";
 import { LateClock } from "../../late-clock.ts";
 import { HOST, PROXY } from "../../shared/wire/nodes.ts";
 

@@ -5,7 +5,7 @@ import {
   ThreadResponder,
   type ThreadCancel,
   type ThreadRequest,
-} from "../../../shared/runtime/thread-requests.ts";
+} from "../../../shared/runtime/threads/thread-requests.ts";
 
 const BROKEN = { code: "HS_INTERNAL", details: { what: "a test" } } as const;
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { threadUrl } from "../../../shared/runtime/thread-url.ts";
+import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
 
 test("a thread's entry has the ending of the file that starts it, in a checkout and in dist", () => {
   expect(threadUrl("./vault-thread", "file:///a/shared/vault/threaded-vault.ts").href).toBe(

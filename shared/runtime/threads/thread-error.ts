@@ -1,5 +1,5 @@
 /** Passes errors between two threads as code, details and text, because the objects cannot be transferred. */
-import { HotspareError, isHotspareError, reasonOf, type ErrorCode, type ErrorDetails } from "../errors.ts";
+import { HotspareError, isHotspareError, reasonOf, type ErrorCode, type ErrorDetails } from "../../errors.ts";
 
 export interface ThreadError {
   readonly code: ErrorCode;

@@ -4,7 +4,7 @@
  *
  * The asking side sends with `ThreadRequests` and hands it every response. The answering side performs requests with `ThreadResponder`.
  */
-import type { HotspareError } from "../errors.ts";
+import type { HotspareError } from "../../errors.ts";
 import { deserializeError, serializeError, type ThreadError } from "./thread-error.ts";
 
 export interface ThreadRequest<Body> {
