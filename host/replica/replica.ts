@@ -348,13 +348,14 @@ export class Replica implements PoolAccess {
       ...(otherHistory !== null && { otherHistory }),
     };
     const { program = null, obstacle = null } = this.#primaryTask;
-    const problem = this.appProblem() ?? this.#primaryTask.problem;
+    const problem = this.appWrites.problem ?? this.#primaryTask.problem;
     const unusable = this.serving || state.unfit !== null ? null : this.#effects.copy.obstacle;
     const known = {
       ...state,
       unfit: state.unfit ?? unusable ?? (this.serving ? null : obstacle),
       ...(unusable !== null && { schemaProblem: unusable }),
       ...(problem !== null && { workerProblem: problem }),
+      ...(this.appWrites.haveFailed && !this.serving && { failedWrites: true as const }),
       ...(program !== null && { program }),
     };
     const report = this.serving ? { ...known, ...this.#servingReport() } : known;
@@ -423,8 +424,8 @@ export class Replica implements PoolAccess {
     this.#largeCommits = newest;
   }
 
-  /** Why the application fails its clients, for the report; `null`: it does not. */
-  appProblem: () => string | null = () => null;
+  /** For the report: why the application fails its clients, and whether it did when this host last served. */
+  appWrites: { readonly problem: string | null; readonly haveFailed: boolean } = { problem: null, haveFailed: false };
   filesReport: () => Partial<PoolReport> = () => ({});
 
   attachPrimaryTask(primaryTask: PrimaryTask): void {

@@ -126,7 +126,7 @@ export class OpenedPool {
     this.#hasJobs = hasJobs;
     this.#relayed = new AppPool(replica, log.child({ pool: config.id }), null);
     this.#relayed.open();
-    replica.appProblem = () => server.failedWrites.problem;
+    replica.appWrites = server.failedWrites;
     replica.filesReport = () => filesReport(components.files);
     const task = runner ?? workers;
     if (task !== null) replica.attachPrimaryTask(task);

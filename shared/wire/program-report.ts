@@ -53,19 +53,22 @@ export function programRank(report: Running | null): number {
  * Whether the program fails again and again on a host. Then that host is the last candidate, whatever speaks for it. It stays
  * one, because somebody may have repaired the program, and another try is better than none.
  */
-export const hasFailed = (report: Reporting | null): boolean => report?.program?.failed !== undefined;
+export const hasFailed = (report: Reporting | null): boolean => failureCount(report) > 0;
 
 /** The host with the fewest failures comes first. So each host gets its turn, also one whose program somebody has repaired. */
-export const failureCount = (report: Reporting | null): number => report?.program?.failed?.times ?? 0;
+export const failureCount = (report: Reporting | null): number =>
+  report?.program?.failed?.times ?? Number(report?.failedWrites === true);
 
 interface Reporting {
   readonly program?: ProgramReport | undefined;
+  readonly failedWrites?: true | undefined;
 }
 
 /** `its program failed 3 times there, last at 2026-05-17T10:42:00.000Z: …`; `null`: it did not. */
 export function failureText(report: Reporting | null, where: "here" | "there"): string | null {
   const failed = report?.program?.failed;
-  if (failed === undefined) return null;
+  if (failed === undefined)
+    return report?.failedWrites ? `its application failed its writes when it last served ${where}` : null;
   const { times, atMs, reason } = failed;
   return `its program failed ${times} times ${where}, last at ${new Date(atMs).toISOString()}: ${reason}`;
 }

@@ -71,6 +71,8 @@ export const PoolReport = Type.Object({
   entriesMs: Type.Optional(Millis),
   /** Why the workers of the application end again and again here; absent: they do not. */
   workerProblem: Type.Optional(Text),
+  /** From a standby whose application failed its writes when this process last served. Absent: it did not, or an older host. */
+  failedWrites: Type.Optional(Type.Literal(true)),
   /** From a host that runs the program of a pool. */
   program: Type.Optional(ProgramReport),
   /** Why this host should not serve while another one can: a disk is nearly full. Absent: there is room, or an older host. */

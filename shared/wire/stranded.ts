@@ -42,6 +42,7 @@ interface Alarmed {
   readonly stranded?: readonly Stranded[] | undefined;
   readonly schemaProblem?: string | undefined;
   readonly workerProblem?: string | undefined;
+  readonly failedWrites?: true | undefined;
   readonly program?: ProgramReport | undefined;
   readonly shortage?: string | undefined;
   readonly otherHistory?: string | undefined;
@@ -58,8 +59,8 @@ const COMES_LAST = "Other hosts come first at a takeover";
 /** Before the folder of that copy. */
 export const OTHER_HISTORY = "writes that this host had are not in the vault any more. It keeps them in";
 
-function failureOf(pool: string, program: ProgramReport | undefined): readonly string[] {
-  const text = failureText({ program }, "here");
+function failureOf(pool: string, report: Pick<Alarmed, "program" | "failedWrites">): readonly string[] {
+  const text = failureText(report, "here");
   return text === null ? [] : [`${pool}: ${text}. ${COMES_LAST}`];
 }
 
@@ -83,6 +84,7 @@ export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
       work,
       untried,
       program,
+      failedWrites,
       shortage,
       otherHistory,
       lostFiles,
@@ -96,7 +98,7 @@ export const alarmsOf = (pools: readonly Alarmed[]): string[] =>
       ...(otherHistory === undefined ? [] : [`${pool}: ${OTHER_HISTORY} ${otherHistory}`]),
       ...lostFilesOf(pool, lostFiles),
       ...stranded.map((one) => `${pool}: ${strandedText(one)}`),
-      ...(workerProblem === undefined ? failureOf(pool, program) : [`${pool}: ${workerProblem}`]),
+      ...(workerProblem === undefined ? failureOf(pool, { program, failedWrites }) : [`${pool}: ${workerProblem}`]),
       // That of a primary is a remark on its pool.
       ...(serving === false && program?.notice !== undefined ? [`${pool}: ${program.notice}`] : []),
       // Jobs that no worker runs are no wonder then.

@@ -15,6 +15,10 @@ const CLIENTS = 200;
 let nodes: Nodes;
 afterEach(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
 
+/** A host is a standby some time before it has the first data of a server, or has caught up. */
+const untilSuccessor = (): Promise<void> =>
+  until(async () => (await nodes.output("switchover", "--pool", "main", "--dry-run")).includes("would move"));
+
 test("no request fails while a version that does not start is switched in and out again", async () => {
   const pools = `pools: [{ id: main, run: "exec node $HOTSPARE_FOLDER/server.mjs", data: ./notes }]`;
   nodes = await Nodes.make({
@@ -85,9 +89,28 @@ test("a pool whose application fails each write is failing, and the cure of doct
   await nodes.command(...cure.split(/\s+/), "host-a");
   expect(await write()).toBe(200);
   await until(async () => !(await nodes.output("status")).includes("fails its writes"));
+  await until(async () =>
+    /host-b is the last to take it over/.test((await nodes.output("doctor")).replaceAll(/\s+/g, " ")),
+  );
   const [, bad = ""] = /hotspare\s+node\s+offline\s+(\S+)/.exec(advice) ?? [];
   await nodes.command("node", "offline", bad);
   expect(bad).toBe("host-b");
+});
+
+test("a takeover passes over the standby whose application has failed its writes", async () => {
+  const environment = (id: string): Record<string, string> => ({ HOTSPARE_TEST_APP: id === "host-b" ? "typo" : "" });
+  const app = join(import.meta.dirname, "versioned-app.ts");
+  nodes = await Nodes.make({ hosts: 3, app, placement: { ...ON_LOOPBACK, environment } });
+  const write = async (): Promise<number> => (await fetch(`${nodes.url()}/tidy`, { method: "POST" })).status;
+  nodes.startAll();
+  expect(await nodes.served()).toBe("host-a");
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 2);
+  await nodes.command("switchover", "--to", "host-b");
+  for (let count = 0; count < 20; count += 1) expect(await write()).toBe(500);
+  await nodes.command("switchover", "--to", "host-a");
+  await until(async () => (await nodes.output("status")).replaceAll(/\s+/g, " ").includes("when it last served"));
+  await nodes.signal("host-a", "SIGKILL");
+  expect([await write(), await nodes.served()]).toEqual([200, "host-c"]);
 });
 
 test("a switchover fails if the new version listens and answers nobody, and its advice brings the answers", async () => {
@@ -117,7 +140,7 @@ test("a pool whose server answers reads and no write is failing, until another v
   mkdirSync(join(nodes.folder, "notes"));
   nodes.startAll();
   expect(await nodes.served()).toBe("host-a");
-  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  await untilSuccessor();
   await nodes.command("switchover");
   const posts = ["a", "b", "c", "d", "e"].map(
     async (body) => (await fetch(`${nodes.url()}/notes`, { method: "POST", body })).ok,
@@ -134,7 +157,7 @@ test("a host goes offline and online beside a pool whose application no host has
   await nodes.served();
   await nodes.output("pool", "add", "typo", "--app", "./tood.ts", "--route", "/typo");
   await until(() => ["host-a", "host-b"].every((host) => nodes.log(host).includes("there is no such file")));
-  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  await untilSuccessor();
   expect(await nodes.command("node", "offline", "host-a")).toContain("host-a is offline");
   await expect(nodes.command("node", "online", "host-a")).rejects.toThrow(/is online, but cannot take over.*tood/);
 });

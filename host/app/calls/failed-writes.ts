@@ -28,6 +28,8 @@ export interface WriteOutcome {
 }
 
 export class FailedWrites {
+  /** Whether the writes were failing when this host stepped down, and none has succeeded since. */
+  haveFailed = false;
   readonly #clock: Clock;
   /** The newest ones since the last write. */
   #failures: readonly { readonly line: string; readonly isWrite: boolean }[] = [];
@@ -73,7 +75,15 @@ export class FailedWrites {
     this.#lastMs = nowMs;
   }
 
+  /** The process keeps its code, so it would probably fail again. */
+  stepDown(): void {
+    const haveFailed = this.haveFailed || this.#failures.length >= IN_A_ROW || this.problem !== null;
+    this.forget();
+    this.haveFailed = haveFailed;
+  }
+
   forget(): void {
+    this.haveFailed = false;
     this.#failures = [];
     this.#open.clear();
   }

@@ -20,7 +20,7 @@ export interface WatchWritesOptions {
 
 export function watchWrites(fastify: FastifyInstance, { failedWrites, access, writerOf }: WatchWritesOptions): void {
   const watched = new WeakMap<FastifyRequest, WatchedWrite>();
-  access.on("standby", () => failedWrites.forget());
+  access.on("standby", () => failedWrites.stepDown());
   fastify.addHook("onRequest", (request, reply, done) => {
     const writer = writerOf(request);
     if (writer === null) return done();

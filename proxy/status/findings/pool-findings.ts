@@ -93,7 +93,7 @@ function failingWrites(id: string, primary: string | null, why: string): Finding
   const move = `hotspare switchover --pool ${id}`;
   const first = `look for the cause in the log of ${primary}, and at what the program depends on`;
   const then = "If another host still has a version that works, move the pool there";
-  const keepAway = `Then run hotspare node offline ${primary} until it has that version, too: the next takeover may choose it`;
+  const keepAway = `Then run hotspare node offline ${primary} until it has that version, too: after a restart, or as the last standby, it would be chosen again`;
   const otherwise = "Otherwise correct it, and restart the hosts one by one";
   const advice = `${first}. ${then}: ${move} --to <host>. ${keepAway}. ${otherwise}`;
   const line = lastingError(SUBJECT, `pool ${id} accepts no writes: ${why}`, advice, { states: [trouble.program(id)] });
