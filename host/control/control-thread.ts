@@ -3,7 +3,7 @@
  * An unexpected error ends the thread, and `control.ts` then reports that the host has failed.
  */
 import { isatty } from "node:tty";
-import { parentPort, workerData } from "node:worker_threads";
+import { parentPort } from "node:worker_threads";
 import { assert, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import type { Log } from "../../shared/log.ts";
 import { systemSockets, type Sockets } from "../../shared/net/sockets.ts";
@@ -11,6 +11,7 @@ import { systemRandom } from "../../shared/random.ts";
 import { KeyRing } from "../../shared/signature/key-ring.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
+import { dataOfThread } from "../../shared/runtime/threads/spare-threads.ts";
 import { TlsIdentity } from "../../shared/tls/tls-identity.ts";
 import { TlsSockets } from "../../shared/tls/tls-sockets.ts";
 import { closeNodeServer } from "../../shared/wire/transport/node-server.ts";
@@ -28,7 +29,8 @@ import { RefusalLog } from "../../shared/wire/transport/refusal-log.ts";
 assert(parentPort !== null, "control-thread runs as a worker");
 const port = parentPort;
 const post = (message: ToMain): void => port.postMessage(message);
-const { identity, settings, cluster, vault, secrets, control, tick, files, tls } = workerData as ControlThreadData;
+const { identity, settings, cluster, vault, secrets, control, tick, files, tls } =
+  (await dataOfThread()) as ControlThreadData;
 
 const TICK_MS = 1000;
 const STDOUT = 1;

@@ -4,7 +4,7 @@
  * this host any more, so `onFailed` must stop the process.
  */
 import type { BackupReport } from "../../shared/wire/backup-report.ts";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { Registry, type MetricObjectWithValues, type MetricValue } from "prom-client";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
@@ -17,6 +17,7 @@ import { threadMetrics } from "../../shared/runtime/metrics/process-metrics.ts";
 import { ThreadResponder } from "../../shared/runtime/threads/thread-requests.ts";
 import { KeyRing, type Secret } from "../../shared/signature/key-ring.ts";
 import { SMALL_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.ts";
+import { startThread, type ThreadEntry } from "../../shared/runtime/threads/spare-threads.ts";
 import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { TlsIdentity } from "../../shared/tls/tls-identity.ts";
 import type { VaultMark } from "../../shared/wire/transport/envelope.ts";
@@ -111,6 +112,11 @@ const MAX_REASON = 1024;
 const USUAL_MEASURE_MS = 1000;
 const STOP_WAIT_MS = 2000;
 
+export const CONTROL_THREAD: ThreadEntry = {
+  url: threadUrl("./control-thread", import.meta.url),
+  options: { resourceLimits: SMALL_THREAD_HEAP },
+};
+
 /**
  * Starts the control listener. @param tls Certificate of the listener; `null`: without TLS. @throws {HotspareError}
  * HS_PORT_TAKEN if it cannot listen on the address
@@ -119,10 +125,10 @@ export async function startControl(options: ControlOptions, tls: TlsIdentity | n
   const tick = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
   writeTick(tick, options.clock.monotonicMs());
   const keys = KeyRing.of(options.secret, options.clock);
-  const worker = new Worker(threadUrl("./control-thread", import.meta.url), {
-    workerData: { ...threadData(options, keys, tick), tls: tls?.material ?? null } satisfies ControlThreadData,
-    resourceLimits: SMALL_THREAD_HEAP,
-  });
+  const worker = startThread(CONTROL_THREAD, {
+    ...threadData(options, keys, tick),
+    tls: tls?.material ?? null,
+  } satisfies ControlThreadData);
   // Subscribes before the first `await`, so that no replaced key is missed.
   const unfollow = keys.onReplaced(() =>
     worker.postMessage({ type: "secrets", secrets: keys.secrets } satisfies ToThread),

@@ -1,13 +1,13 @@
 /** `hotspare host`: runs one host, or one application alone, in the foreground of this process. */
 import { once } from "node:events";
 import type { Command } from "commander";
-import Fastify from "fastify";
 import { SETTINGS } from "../../../shared/config/settings/settings.ts";
 import { misused } from "../../../shared/errors.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { runHost } from "../../../host/main.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 import { nodeConfig } from "./node-config.ts";
+import { prepareHost } from "./prepare-host.ts";
 import { stopWithParent, WAITS_FOR_PARENT } from "./stop-with-parent.ts";
 import { runStandalone, type StandaloneChoice } from "./run-standalone.ts";
 import { readChecked } from "../terminal/option-values.ts";
@@ -54,13 +54,9 @@ async function runConfigured(
   if (id === undefined) throw misused("host needs --id, or --standalone");
   if ((app ?? data ?? listen ?? trust ?? worker ?? workers) !== undefined)
     throw misused("--app, --data, --listen, --trust, --worker and --workers are for --standalone");
-  if (context.env[WAITS_FOR_PARENT] === "1") await Promise.all([once(process.stdin, "data"), warmUp()]);
+  if (context.env[WAITS_FOR_PARENT] === "1")
+    await Promise.all([once(process.stdin, "data"), prepareHost(config, context.env)]);
   return await runHost(await nodeConfig(config, context), parseNodeId(id));
-}
-
-/** Fastify loads its compilers with the first server. */
-async function warmUp(): Promise<void> {
-  await Fastify().close();
 }
 
 function standaloneOf({ id, app, data, listen, trust, worker, workers }: HostOptions): StandaloneChoice {

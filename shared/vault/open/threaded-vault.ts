@@ -5,13 +5,14 @@
  * If the thread dies, calls in progress reject and puts end as `unknown`. If it hangs, calls wait, `stalledMs` grows,
  * and `close` still ends in time. A process that has to end then sends itself SIGKILL, because `exit` would wait.
  */
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { Clock } from "../../clock.ts";
 import { deadline } from "../../deadline.ts";
 import { HotspareError, isHotspareError } from "../../errors.ts";
 import { deserializeError } from "../../runtime/threads/thread-error.ts";
 import { ThreadRequests } from "../../runtime/threads/thread-requests.ts";
 import { SMALL_THREAD_HEAP } from "../../runtime/threads/thread-heap.ts";
+import { startThread, type ThreadEntry } from "../../runtime/threads/spare-threads.ts";
 import { threadUrl } from "../../runtime/threads/thread-url.ts";
 import type { VaultFolder, VaultName } from "../layout.ts";
 import type { FileSystem } from "../mount.ts";
@@ -52,6 +53,11 @@ const CLOSE_TIMEOUT_MS = 2000;
 /** A call that takes longer is late. A large upload also is, which does no harm: the host then tries a small write. */
 const LATE_MS = 1000;
 
+export const VAULT_THREAD: ThreadEntry = {
+  url: threadUrl("./vault-thread", import.meta.url),
+  options: { name: "vault", execArgv: [], resourceLimits: SMALL_THREAD_HEAP },
+};
+
 export class ThreadedVault implements Vault {
   readonly #clock: Clock;
   readonly #onFailure: (error: Error) => void;
@@ -74,13 +80,7 @@ export class ThreadedVault implements Vault {
     this.#isFolder = isFolder(directory);
     this.#onFailure = onFailure;
     this.#closeTimeoutMs = closeTimeoutMs;
-    const workerData: VaultThreadData = { directory, priority };
-    this.#thread = new Worker(threadUrl("./vault-thread", import.meta.url), {
-      name: "vault",
-      workerData,
-      execArgv: [],
-      resourceLimits: SMALL_THREAD_HEAP,
-    });
+    this.#thread = startThread(VAULT_THREAD, { directory, priority } satisfies VaultThreadData);
     this.#thread.on("message", (message: FromVaultThread) => this.#onMessage(message));
     this.#thread.on("error", (error: Error) => this.#onThreadEnd(error));
     this.#exited = new Promise((resolve) => {

@@ -3,10 +3,11 @@
  * hanging share blocks only this thread.
  */
 import { setPriority } from "node:os";
-import { parentPort, workerData, type Transferable } from "node:worker_threads";
+import { parentPort, type Transferable } from "node:worker_threads";
 import { assert, unreachable } from "../../errors.ts";
 import { systemRandom } from "../../random.ts";
 import { systemClock } from "../../system-clock.ts";
+import { dataOfThread } from "../../runtime/threads/spare-threads.ts";
 import { serializeError } from "../../runtime/threads/thread-error.ts";
 import { ThreadResponder } from "../../runtime/threads/thread-requests.ts";
 import { fileSystemOf } from "../mount.ts";
@@ -28,7 +29,7 @@ import type { PutResult } from "../vault.ts";
 
 assert(parentPort !== null, "only a threaded vault can start the vault's thread");
 const port = parentPort;
-const { directory, priority } = workerData as VaultThreadData;
+const { directory, priority } = (await dataOfThread()) as VaultThreadData;
 if (priority !== undefined) setPriority(priority);
 
 const vault = await openVault(directory, {

@@ -58,19 +58,13 @@ export async function watchFiles(
   const ofServers = watchedFolders({ file, pools: pools.filter(({ run }) => run !== null) });
   const over = new AbortController();
   const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);
-  const watchCode = (folder: string): FSWatcher => {
-    const isServer = ofServers.includes(folder);
-    // A server may also import the file in which it keeps its data.
-    const isWatched = (path: string): boolean => CODE.has(extname(path)) || (!isServer && extname(path) === ".json");
-    const watcher = watch(folder, {
+  const watchCode = (folder: string): FSWatcher =>
+    watch(folder, {
       ignoreInitial: true,
-      ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !isWatched(path)),
+      ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path))),
+    }).on("all", (_, path) => {
+      if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : changed)(path);
     });
-    return watcher.on("all", (_, path) => {
-      if (CODE.has(extname(path)) || (isWatched(path) && isImported(path, watcher)))
-        (isServer ? rewritten : changed)(path);
-    });
-  };
   const watchers = new Map(watchedFolders(config).map((folder) => [folder, watchCode(folder)]));
   const ends = [...watchers.keys()].map((folder) =>
     whenReplaced(folder, () => {
@@ -93,18 +87,6 @@ export async function watchFiles(
     for (const end of ends) end();
     await Promise.all([...watchers.values()].map((watcher) => watcher.close()));
   };
-}
-
-const JSON_IMPORT = /\b(?:from|import|require)[\s(]*["'](\.[^"']*\.json)["']/g;
-
-/** An application may write JSON itself, so only a file that it imports counts as its code. */
-function isImported(json: string, watcher: FSWatcher): boolean {
-  const importsIt = (folder: string, name: string): boolean =>
-    /\.[cm]?[jt]s$/.test(name) &&
-    [...linesIn(join(folder, name)).join("\n").matchAll(JSON_IMPORT)].some(
-      ([, path = ""]) => resolve(folder, path) === json,
-    );
-  return Object.entries(watcher.getWatched()).some(([folder, names]) => names.some((name) => importsIt(folder, name)));
 }
 
 /** Chokidar tells of only the first change of a file within 50 ms. */
