@@ -1,5 +1,5 @@
 /** Watches the code of the applications of a cluster, for `hotspare up --watch`. */
-import { unwatchFile, watchFile, type Stats } from "node:fs";
+import { existsSync, unwatchFile, watchFile, type Stats } from "node:fs";
 import { dirname, extname, isAbsolute, join, resolve, sep } from "node:path";
 import { watch, type FSWatcher } from "chokidar";
 import type { Clock } from "../../../../shared/clock.ts";
@@ -7,6 +7,7 @@ import { sha256 } from "../../../../shared/hash.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
 import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
+import { importedFiles } from "./imported-files.ts";
 
 /** Files that a program runs. It may write others itself, which must not start it anew. */
 const CODE = new Set([
@@ -57,15 +58,25 @@ export async function watchFiles(
       .some((name) => name.startsWith(".") || FOREIGN.has(name));
   const ofServers = watchedFolders({ file, pools: pools.filter(({ run }) => run !== null) });
   const over = new AbortController();
+  const folders = watchedFolders(config);
+  const isCovered = (path: string): boolean =>
+    CODE.has(extname(path)) && folders.some((folder) => path.startsWith(folder + sep));
+  const entries = pools.flatMap(({ app, run }) => (run === null && isAbsolute(app) ? [app] : []));
+  const findImported = (): string[] => importedFiles(entries).filter((path) => !isCovered(path) && existsSync(path));
+  const edited = (path: string): void => {
+    changed(path);
+    imported.add(findImported());
+  };
+  const imported = watch([file, ...findImported()], { ignoreInitial: true }).on("all", (_, path) => edited(path));
   const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);
   const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
       ignoreInitial: true,
       ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path))),
     }).on("all", (_, path) => {
-      if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : changed)(path);
+      if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : edited)(path);
     });
-  const watchers = new Map(watchedFolders(config).map((folder) => [folder, watchCode(folder)]));
+  const watchers = new Map(folders.map((folder) => [folder, watchCode(folder)]));
   const ends = [...watchers.keys()].map((folder) =>
     whenReplaced(folder, () => {
       void watchers.get(folder)?.close();
@@ -75,10 +86,7 @@ export async function watchFiles(
       );
     }),
   );
-  watchers.set(
-    file,
-    watch(file, { ignoreInitial: true }).on("all", () => changed(file)),
-  );
+  watchers.set(file, imported);
   await Promise.all(
     [...watchers.values()].map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))),
   );

@@ -1,4 +1,4 @@
-import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
 import { watchFiles } from "../../../../deploy/cli/run/watch/watched-files.ts";
@@ -49,19 +49,26 @@ it("a server that builds the same code again is not started anew, but after a de
   await until(() => seen.includes(source));
 });
 
-it("a JSON file counts if the application imports it, and not if it only writes it", async () => {
-  const [folder, file] = [join(root, "with-json"), join(root, "hotspare.yaml")];
-  const [app, prices, report] = [join(folder, "app.ts"), join(folder, "prices.json"), join(folder, "report.json")];
-  mkdirSync(folder);
-  writeFileSync(app, 'import prices from "./prices.json" with { type: "json" };\nsave("./report.json");');
-  const config = configOf(EXAMPLE);
-  const pools = config.pools.map((pool) => ({ ...pool, app }));
-  const seen: string[] = [];
-  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
-  writeFileSync(report, "{}");
-  await until(() => {
-    writeFileSync(prices, "{}");
-    return seen.length > 1;
-  });
-  expect(new Set(seen)).toEqual(new Set([prices]));
-});
+it.each(["shop/prices.json", "common/tax.ts", "common/rates.json", "shop/index.html"])(
+  "%s counts because the application loads it, and no file that it only writes",
+  async (name) => {
+    const top = mkdtempSync(join(root, "imports-"));
+    const files = {
+      "hotspare.yaml": "",
+      "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; readFileSync(new URL("./index.html", url)); save("./report.json");`,
+      "common/tax.ts": 'import rates from "./rates.json" with { type: "json" };',
+      [name]: "",
+    };
+    for (const folder of ["shop", "common"]) mkdirSync(join(top, folder));
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(top, path), text);
+    const config = configOf(EXAMPLE);
+    const pools = config.pools.map((pool) => ({ ...pool, app: join(top, "shop/app.ts") }));
+    const seen: string[] = [];
+    const file = join(top, "hotspare.yaml");
+    onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
+    writeFileSync(join(top, "shop/report.json"), "{}");
+    writeFileSync(join(top, name), "{}");
+    await until(() => seen.length > 0);
+    expect(new Set(seen)).toEqual(new Set([join(top, name)]));
+  },
+);
