@@ -20,7 +20,6 @@ import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
 import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
-import { watchMissedValue } from "./calls/missed-value.ts";
 import { LISTENER_FAILED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
@@ -157,17 +156,19 @@ export class AppPool implements Pool {
       ? this.#access.write({ key: from === null ? null : textKey(from, name), run, origin })
       : this.#writeFor(this.#requireScope(from), name, run));
     const result = { value: JSON.parse(value) as T, lsn, replayed };
-    if (this.#watch?.results?.take() !== true) return result;
-    const { slips } = this.#watch;
-    return watchMissedValue(result, (field, place) => slips.missedValue(field, place, this.#lineOf(from)));
+    if (this.#watch?.results?.take() === true) this.#watch.slips.written(result, trace, this.#lineOf(from));
+    return result;
   }
 
   async #read<T>(from: FastifyRequest | "linearizable" | "local", given: ReadRun<T>): Promise<T> {
     if (typeof given !== "function") throw misuse(needsFunction("read"));
     const run = this.#checked(given, { isWrite: false, request: this.#lineOf(from) });
     this.#checkOpen();
-    if (typeof from === "string") return await this.#access.read(namedConsistency(from), (db) => run(db, this.#seen));
-    return await this.#readFor(this.#requireScope(from), run);
+    const result = await (typeof from === "string"
+      ? this.#access.read(namedConsistency(from), (db) => run(db, this.#seen))
+      : this.#readFor(this.#requireScope(from), run));
+    if (this.#watch?.results?.take() === true) this.#watch.slips.read(result, this.#lineOf(from));
+    return result;
   }
 
   async #writeFor(scope: RequestScope, name: string | null, run: WriteRun<unknown>): Promise<Written> {

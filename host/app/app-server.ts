@@ -53,7 +53,7 @@ import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, isWarmUp, misplacedRule, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
 import { warnOfListening } from "./calls/warn-of-listening.ts";
-import { watchPromisedParts } from "./calls/responses/promised-parts.ts";
+import { watchLostParts } from "./calls/responses/lost-parts.ts";
 import { watchSilentRoutes } from "./calls/responses/silent-routes.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
@@ -133,9 +133,7 @@ export class AppServer {
       SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
     if (isOfUser) {
       watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
-      watchPromisedParts(server.fastify, (part, request) =>
-        slips.promised(part, pool.scopeOf(request)?.calls, request),
-      );
+      watchLostParts(server.fastify, (part, request) => slips.lost(part, pool.scopeOf(request)?.calls, request));
       watchSilentRoutes(server.fastify, clock, (by, request) => slips.silent(by, request));
     }
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
@@ -158,7 +156,7 @@ export class AppServer {
     } catch (error) {
       throw appFailure(options.app.name, explainImport(error));
     }
-    if (isOfUser) guardSocketListeners(contexts, watch);
+    if (isOfUser) guardSocketListeners(contexts, slips);
     pool.open();
     allowReady();
     return server;

@@ -11,6 +11,7 @@ import {
   JOB_DROPPED,
   JOB_KEYLESS,
   JOB_UNAWAITED,
+  JSON_EMPTY,
   KEY_DOUBTFUL,
   LISTENER_FAILED,
   PROMISE_SENT,
@@ -19,6 +20,7 @@ import {
   SLIP_FAILED,
   SLIP_INSIDE,
   SLIP_UNUSED,
+  SOCKET_UNAWAITED,
   STEP_RENAMED,
   SLIP_WAITED,
   VALUE_MISSED,
@@ -49,6 +51,8 @@ export interface LogSummary {
   readonly verdict?: string;
   /** Proxies also report it of a planned handover. */
   readonly isOfHandover?: true;
+  /** A trouble that is none if its end follows at once. */
+  readonly mayPass?: true;
   /** The epoch of a pool in the line. A repeated or older epoch is not shown. */
   readonly epoch?: { readonly of: string; readonly number: number };
   /** Only one node reports it, so the same text again is another event. */
@@ -77,6 +81,8 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
   if (!isFields(fields))
     return ERROR_LINE.test(line) ? trouble(`${node}: ${text(line.slice("hotspare: ".length))}`) : null;
   const { event, verdict, reason, msg, level } = fields;
+  const gap = event === "pool" ? summarizeGap(fields) : null;
+  if (gap !== null) return gap;
   const change = summarizeEvent({ ...fields, type: event, verdict: { type: verdict, reason } });
   if (change !== undefined) return change && { ...change, text: `${change.text}${earlier(fields)}` };
   const known = SENTENCES.get(String(msg));
@@ -86,6 +92,14 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
   const place = placeInApplication(fields["err"]);
   const why = because(fields) === `: ${text(msg)}` ? "" : because(fields);
   return trouble(`${node}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
+}
+
+/** A proxy may look between the two halves of a planned handover, and then knows no cause. */
+function summarizeGap({ pool, state, cause }: Fields): LogSummary | null {
+  const lasting = { of: `unserved ${text(pool)}`, over: state === "serving" };
+  if (lasting.over) return { ...news(`${text(pool)} is served again`), lasting };
+  if (state !== "waiting" || cause) return null;
+  return { ...trouble(`${text(pool)} is not served`), lasting, isOfHandover: true, mayPass: true };
 }
 
 const NEWS_MS = 5000;
@@ -244,8 +258,9 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`the listener of ${text(fields["of"] ?? "pool")}.on("${text(fields["event"])}") failed`, fields),
     [PROMISE_SENT]: (fields) => mistake(`${requestOf(fields)}: an \`await\` is missing in the route`, fields),
     [ROUTE_SILENT]: (fields) => mistake(`${requestOf(fields)} gets no response from the route`, fields),
-    [VALUE_MISSED]: (fields) =>
-      mistake(`${prefixOf(fields["request"])}the result of pool.write gives undefined`, fields),
+    [VALUE_MISSED]: (fields) => mistake(`${prefixOf(fields["request"])}the result of the pool is misread`, fields),
+    [JSON_EMPTY]: (fields) => mistake(`${prefixOf(fields["request"])}a result loses its content`, fields),
+    [SOCKET_UNAWAITED]: (fields) => mistake(`a listener of a WebSocket did not await ${text(fields["call"])}`, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>

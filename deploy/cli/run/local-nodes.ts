@@ -145,6 +145,7 @@ export class LocalNodes {
     // A paused host would delay the requests of the proxies.
     for (const node of this.all) node.resume();
     await Promise.all(this.#proxies.map((node) => node.stop(STOP_WAIT_MS)));
+    this.#shown.stop();
     await this.#stopHosts();
   }
 
@@ -206,7 +207,6 @@ export class LocalNodes {
     if (news.verdict !== undefined && this.#starting.has(news.verdict)) return;
     // That a host is away while it starts with new code is no trouble.
     if (this.#hosts.some(({ id, isRenewed }) => isRenewed && (id === news.verdict || news.isOfHandover))) return;
-    const text = this.#shown.textOf(news);
-    if (text !== null) this.#options.onSummary({ ...news, text }, node);
+    this.#shown.tell(news, node.id, (text) => this.#options.onSummary({ ...news, text }, node));
   }
 }

@@ -1,5 +1,5 @@
 /** Keeps a terminal readable: leaves out what it shows already, because several nodes report the same event. */
-import type { Clock } from "../../../shared/clock.ts";
+import type { Cancel, Clock } from "../../../shared/clock.ts";
 import type { LogSummary } from "../events/log-summary.ts";
 
 /** Several nodes report the same event within this time; only the first report is shown. */
@@ -8,6 +8,9 @@ const SAME_MS = 5000;
 const MOST_SINGLE = 5;
 /** So many lines that the application prints are shown in that time. The logs have all. */
 const MOST_PRINTS = 200;
+
+/** A handover takes less time. */
+const PASSES_MS = 2000;
 
 /** A worker prints the stack of a failed job for the log. The terminal has a line of its own for that failure. */
 const JOB_STACK = /^job .+ failed (?:in|after) the attempt with token \d+: /;
@@ -29,10 +32,29 @@ export class ShownNews {
   readonly #lasting = new Set<string>();
   /** Nodes whose last line belonged to the stack of a failed job. */
   readonly #inJobStack = new Set<string>();
+  /** Troubles that may still pass, by the node that reports them. */
+  readonly #held = new Map<string, Cancel>();
   #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
+  }
+
+  /** Calls `show` at once, later if the trouble may pass and does not, or never. */
+  tell(news: LogSummary, node: string, show: (text: string) => void): void {
+    const key = `${node} ${news.lasting?.of}`;
+    const tellNow = (): void => {
+      const text = this.textOf(news);
+      if (text !== null) show(text);
+    };
+    this.#held.get(key)?.();
+    this.#held.delete(key);
+    if (news.mayPass) this.#held.set(key, this.#clock.after(PASSES_MS, tellNow));
+    else tellNow();
+  }
+
+  stop(): void {
+    for (const cancel of this.#held.values()) cancel();
   }
 
   /** Returns what to show; `null`: nothing. */

@@ -105,6 +105,8 @@ export class CheckedDbs {
     if (toJSON === refuseStatement) refuseStatement();
     if (toJSON === refuseIterator) refuseIterator();
     if (use.trace && typeof value === "function") this.#slips.uncalled(placeOfCall(use.trace, null), use.request);
+    if (use.trace && use.isWrite && (value instanceof Map || value instanceof Set))
+      this.#slips.emptied(value, placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
     use.isDone = !(value instanceof Promise);
     return value;

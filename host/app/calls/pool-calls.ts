@@ -43,6 +43,8 @@ export interface PoolCallsOptions {
   readonly tell: (slip: Slip) => void;
   /** Returns whether nobody waits for the calls any more. */
   readonly isOver: () => boolean;
+  /** For calls that have no response: hears of each that has succeeded without anybody who uses its result. */
+  readonly onUnused?: (slip: Slip) => void;
   /** Called before the first call. */
   readonly onFirst?: () => void;
   /** Returns whether a proxy may send the request again after it has written. */
@@ -231,11 +233,21 @@ export class PoolCalls {
 
   /** Nobody asks for a call without a place, or after the answer. */
   #isWatched({ trace }: Running): boolean {
-    return trace !== null && this.#unused.size < MAX_UNUSED && !this.#options.isOver();
+    const isAsked = this.#options.onUnused !== undefined || !this.#options.isOver();
+    return trace !== null && this.#unused.size < MAX_UNUSED && isAsked;
   }
 
   #watched<Value>(running: Running, result: Promise<Value>): Promise<Value> {
     this.#unused.add(running);
+    const { onUnused } = this.#options;
+    const tell = async (): Promise<void> => {
+      const hasSucceeded = await result.then(
+        () => nextTurn(true),
+        () => false,
+      );
+      if (this.#unused.delete(running) && hasSucceeded) onUnused?.(slipOf(running));
+    };
+    if (onUnused !== undefined) void tell();
     return WatchedPromise.of(result, () => void this.#unused.delete(running));
   }
 

@@ -1,13 +1,14 @@
 /** Tells operators where an application forgot an `await`, or made another mistake that is no error. */
 import type { FastifyRequest } from "fastify";
 import type { Log } from "../../../shared/log.ts";
-import { nearestPlace, placeOfCall } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import type { PoolCalls, Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
+import { placeOfTest, watchReadResult, watchWriteResult } from "./missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
-import type { PromisedPart } from "./responses/promised-parts.ts";
+import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
@@ -29,9 +30,12 @@ export const JOB_UNAWAITED = "a job did not await a read, and ended without its 
 export const STEP_RENAMED = "a step of a job has another name in each attempt, and runs again";
 export const PROMISE_SENT = "a response of the application has a promise, which the client gets as {}";
 export const ROUTE_SILENT = "a request of the application gets no response";
-export const VALUE_MISSED = "the application reads a field that the result of pool.write does not have";
+export const VALUE_MISSED = "the application misreads a result of the pool";
+export const JSON_EMPTY = "a result of the application loses its content";
+export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
+const TAKE_VALUE = "Write const { value } = await pool.write(…)";
 /** Places whose calls end well are named once, and no more of them than this. */
 const MAX_PLACES = 1000;
 /** Of a statement, in the log. */
@@ -126,9 +130,10 @@ export class SlipLog {
   }
 
   /** The log has other lines for a promise that has failed, and for a call of the pool without `await`. */
-  promised({ path, promise }: PromisedPart, calls: PoolCalls | undefined, request: FastifyRequest): void {
-    if (calls?.unawaited.length !== 0 || stateOf(promise) === "rejected") return;
+  lost({ path, value }: LostPart, calls: PoolCalls | undefined, request: FastifyRequest): void {
     const place = placeOfRoute(request);
+    if (!(value instanceof Promise)) return this.emptied(value, place, calls?.request ?? null);
+    if (calls?.unawaited.length !== 0 || stateOf(value) === "rejected") return;
     const cure = path.endsWith("]") ? "Write `await Promise.all(…)` around the list" : "Write `await` before it";
     const reason = `response${path.slice(0, MAX_LETTERS)} is a promise, which the client gets as {}. ${cure}`;
     if (this.#isNew(place, PROMISE_SENT)) this.#log.warn({ place, reason, ...fieldsOf(request) }, PROMISE_SENT);
@@ -144,14 +149,39 @@ export class SlipLog {
     this.#log.warn({ place: placeOfRoute(request), reason, ...fieldsOf(request) }, ROUTE_SILENT);
   }
 
-  missedValue(field: string, place: string | null, request: string | null): void {
-    const reason = `\`${field.slice(0, MAX_LETTERS)}\` is in its \`value\`. Write const { value } = await pool.write(…)`;
-    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
+  /** Watches what the application does with the result of a write. */
+  written(result: { readonly value: unknown }, trace: CallTrace | null, request: string | null): void {
+    watchWriteResult(result, (field, place) =>
+      this.#missed(place, request, `\`${field.slice(0, MAX_LETTERS)}\` is in its \`value\`. ${TAKE_VALUE}`),
+    );
+    const place = result.value ? null : placeOfCall(trace, null);
+    if (place !== null && this.#isNew(place, "tested"))
+      this.#missed(placeOfTest(place), request, `it is an object, also if the row is missing. ${TAKE_VALUE}`);
+  }
+
+  read(result: unknown, request: string | null): void {
+    const reason = "pool.read returns the rows themselves, and only pool.write returns { value }";
+    watchReadResult(result, (_field, place) => this.#missed(place, request, reason));
+  }
+
+  /** No error, because the write has committed. */
+  emptied(value: LostPart["value"], place: string | null, request: string | null): void {
+    const reason = `JSON shows a ${value[Symbol.toStringTag]} as {}. Return [...set], or Object.fromEntries(map)`;
+    if (this.#isNew(place, JSON_EMPTY)) this.#log.warn({ place, request, reason }, JSON_EMPTY);
+  }
+
+  /** A listener of a WebSocket has not used the result of a call. */
+  unawaited({ call, place }: Slip): void {
+    if (this.#isNew(place)) this.#log.warn({ call, place }, SOCKET_UNAWAITED);
   }
 
   staleRowid(place: string | null): void {
     const reason = "its value is of another write. Return the id from the write that inserts the row";
     if (this.#isNew(place, ROWID_STALE)) this.#log.warn({ place, reason }, ROWID_STALE);
+  }
+
+  #missed(place: string | null, request: string | null, reason: string): void {
+    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 
   #isNew(place: string | null, what = ""): boolean {

@@ -79,3 +79,20 @@ it.each([
   const line = JSON.stringify({ level: 40, msg: "the host waits for its vault", reason });
   expect(summarizeLine(line, "host-a")).toMatchObject({ kind, text: expect.stringContaining(text) });
 });
+
+it("up says nothing of the gap in a handover, but of a longer one, and then of its end", async () => {
+  const clock = new HandClock();
+  const shown = new ShownNews(clock);
+  const lines: string[] = [];
+  const pool = (state: string): void => {
+    const line = JSON.stringify({ level: 30, event: "pool", pool: "main", state, cause: null });
+    shown.tell(summarizeLine(line, "proxy-1")!, "proxy-1", (text) => void lines.push(text));
+  };
+  for (const gapMs of [100, 5000]) {
+    pool("waiting");
+    await clock.pass(gapMs);
+    pool("serving");
+    await clock.pass(6000);
+  }
+  expect(lines).toEqual(["main is not served", "main is served again"]);
+});

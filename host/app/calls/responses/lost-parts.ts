@@ -1,20 +1,20 @@
-/** Finds a promise inside a response, as after `rows.map(async …)`. JSON shows it as `{}`. */
+/** Finds what JSON shows as `{}`: a promise, as after `rows.map(async …)`, a map or a set. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 /** Of one response. The first rows of a list show the slip. */
 const MAX_PARTS = 200;
 const MAX_OF_ONE = 30;
 
-export interface PromisedPart {
-  /** From the response to the promise, such as `.items[0]`. */
+export interface LostPart {
+  /** From the response to the part, such as `.items[0]`. */
   readonly path: string;
-  readonly promise: Promise<unknown>;
+  readonly value: Promise<unknown> | Map<unknown, unknown> | Set<unknown>;
 }
 
 /** Only a response that has a `{}` is searched. */
-export function watchPromisedParts(
+export function watchLostParts(
   fastify: FastifyInstance,
-  found: (part: PromisedPart, request: FastifyRequest) => void,
+  found: (part: LostPart, request: FastifyRequest) => void,
 ): void {
   const values = new WeakMap<FastifyRequest, unknown>();
   fastify.addHook("preSerialization", (request, _reply, value, done) => {
@@ -22,18 +22,19 @@ export function watchPromisedParts(
     done(null, value);
   });
   fastify.addHook("onSend", (request, _reply, payload, done) => {
-    const part = typeof payload === "string" && payload.includes("{}") ? findPromise(values.get(request)) : null;
+    const part = typeof payload === "string" && payload.includes("{}") ? findLostPart(values.get(request)) : null;
     if (part !== null) found(part, request);
     done(null, payload);
   });
 }
 
 /** Runs no getter of the application. */
-function findPromise(response: unknown): PromisedPart | null {
+function findLostPart(response: unknown): LostPart | null {
   const parts = [{ path: "", value: response }];
   for (const { path, value } of parts) {
-    if (value instanceof Promise) return { path, promise: value };
-    if (!isObject(value) || "toJSON" in value || parts.length >= MAX_PARTS) continue;
+    if (!isObject(value) || "toJSON" in value) continue;
+    if (value instanceof Promise || value instanceof Map || value instanceof Set) return { path, value };
+    if (parts.length >= MAX_PARTS) continue;
     const isList = Array.isArray(value);
     for (const key of Object.keys(isList ? value.slice(0, MAX_OF_ONE) : value).slice(0, MAX_OF_ONE)) {
       const part: unknown = Object.getOwnPropertyDescriptor(value, key)?.value;

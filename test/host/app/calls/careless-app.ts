@@ -68,6 +68,13 @@ export default (async (app, { pool }) => {
     chat.get("/chat", { websocket: true }, (socket) => {
       socket.on("message", (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
     });
+    chat.get("/hasty-chat", { websocket: true }, (socket) => {
+      socket.on("message", async () => {
+        await pool.read("local", () => 1);
+        void pool.write(null, add("hasty"));
+        socket.send("saved");
+      });
+    });
     chat.get("/dropping-chat", { websocket: true }, (socket) => void socket.on("message", () => socket.terminate()));
     chat.get("/async-chat", { websocket: true }, (socket) => {
       socket.on("message", async (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
@@ -671,6 +678,17 @@ export default (async (app, { pool }) => {
   app.post("/extended-result", async (request) =>
     Object.assign(await pool.write(request, () => ({ id: 1 })), { id: 2, lsn: 0 }),
   );
+  app.post("/value-of-read", async (request) => {
+    const { value } = (await pool.read(request, (db) => db.prepare("select 1").all())) as { value?: unknown };
+    return { value };
+  });
+  app.post("/tested-result", async (request) => {
+    const row = await pool.write(request, (db) => db.prepare("delete from t where id = 0 returning id").get());
+    if (!row) return "missing";
+    return "found";
+  });
+  app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
+  app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));
   app.post("/silent/handler", () => undefined);
   app.post("/silent/on-purpose", () => new Promise(() => undefined));

@@ -94,6 +94,29 @@ it("the log names the line that takes the result of a write for its value, and t
   expect(logged[0]?.place).toContain(placeOf("/whole-result", "changes"));
 });
 
+it.each([
+  ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
+  ["/tested-result", "also if the row is missing", "if (!row)"],
+  ["/written-map", "JSON shows a Map as {}", "pool.write"],
+  ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
+])("the log names the line at which %s loses a result", async (path, reason, at) => {
+  expect(await post(path)).toBe("200");
+  await until(() => logged.length > 0);
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.reason).toContain(reason);
+  expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
+});
+
+it("the log names a write that the listener of a WebSocket does not await, and no call that it awaits", async () => {
+  const socket = new WebSocket(`${address}/hasty-chat`);
+  await once(socket, "open");
+  socket.send("note");
+  await until(() => logged.length > 0);
+  socket.close();
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.place).toContain(placeOf("/hasty-chat", "pool.write"));
+});
+
 it("the log names a hook without `done` and a handler without a response, but none that awaits something", async () => {
   const client = new AbortController();
   for (const name of ["on-purpose", "hook", "handler"])
