@@ -32,6 +32,8 @@ function keepCompiled(modules) {
   if (process.env.NODE_COMPILE_CACHE !== undefined) return;
   var folder = cacheFolder(process.env, modules[1]);
   if (folder === null) return;
+  // See shared/runtime/compile-cache.ts.
+  if (process.argv[2] === "host" || process.argv[2] === "proxy") folder += "/nodes";
   process.env.NODE_COMPILE_CACHE = folder;
   module.enableCompileCache(folder);
   // A node that is killed would never write it.

@@ -108,6 +108,9 @@ describe("the launcher", () => {
     const own = { NODE_COMPILE_CACHE: undefined, CACHE_DIRECTORY: "", XDG_CACHE_HOME: "", LOCALAPPDATA: "" };
     expect(runIn({ ...own, HOME: folder }, launcher, "version")).toMatchObject({ status: 0, stderr: "" });
     expect(readdirSync(join(folder, ".cache", "hotspare"))).toHaveLength(1);
+    // V8 rejects the code of a command in a node, which has other flags.
+    runIn({ ...own, HOME: folder }, launcher, "host", "--help");
+    expect(readdirSync(join(folder, ".cache", "hotspare", "nodes"))).toHaveLength(1);
     // Not even root can look at the last one.
     for (const home of ["", "/dev/null", join(folder, "none"), join(folder, "x".repeat(300))])
       expect(runIn({ ...own, HOME: home }, launcher, "version")).toMatchObject({ status: 0, stderr: "" });

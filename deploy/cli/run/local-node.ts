@@ -10,6 +10,7 @@ import { closeSync, existsSync, mkdirSync, openSync, renameSync, statSync } from
 import { dirname } from "node:path";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
+import { ownCompileCache } from "../../../shared/runtime/compile-cache.ts";
 import { RestartBackoff, type BackoffOptions } from "../../../shared/runtime/supervised-process.ts";
 import { PARENT_PIPE, WAITS_FOR_PARENT } from "../process/stop-with-parent.ts";
 import { LogTail } from "./log-tail.ts";
@@ -129,7 +130,7 @@ export class LocalNode {
     const output = openSync(log, "a");
     const child = spawn(node, [...main, kind, "--id", id, "--config", config], {
       stdio: ["pipe", output, output],
-      env: { ...env, ...more, [PARENT_PIPE]: "1" },
+      env: { ...env, ...ownCompileCache(env, "nodes"), ...more, [PARENT_PIPE]: "1" },
       detached: true,
     });
     closeSync(output);

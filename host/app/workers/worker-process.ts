@@ -5,6 +5,7 @@
 import { fork, type ChildProcess } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
+import { ownCompileCache } from "../../../shared/runtime/compile-cache.ts";
 import { SupervisedProcess } from "../../../shared/runtime/supervised-process.ts";
 import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
 import { NOTICES, type WorkerNotice } from "./worker-notices.ts";
@@ -94,7 +95,11 @@ class ForkedWorker implements AppWorkerProcess {
 function forkMain({ plan, unsetEnv }: AppWorkerProcessOptions): ChildProcess {
   const main = fileURLToPath(threadUrl("./worker-main", import.meta.url));
   return fork(main, [`${plan.pool}/${plan.number}`], {
-    env: { ...process.env, ...Object.fromEntries(unsetEnv.map((name) => [name, undefined])) },
+    env: {
+      ...process.env,
+      ...ownCompileCache(process.env, "workers"),
+      ...Object.fromEntries(unsetEnv.map((name) => [name, undefined])),
+    },
     stdio: ["pipe", "pipe", "pipe", "ipc", "pipe"],
     serialization: "advanced",
   });
