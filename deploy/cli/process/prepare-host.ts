@@ -1,5 +1,5 @@
 /** What a host can do before `hotspare up --watch` lets it begin. None of it depends on the code that is being edited. */
-import { stripTypeScriptTypes } from "node:module";
+import { registerHooks } from "node:module";
 import Fastify from "fastify";
 import { CONTROL_THREAD } from "../../../host/control/control.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
@@ -10,10 +10,11 @@ import { VAULT_THREAD } from "../../../shared/vault/open/threaded-vault.ts";
 export async function prepareHost(file: string, env: Env): Promise<void> {
   prepareThread(CONTROL_THREAD);
   prepareThread(VAULT_THREAD);
-  // Node.js compiles its reader of TypeScript with the first module.
-  stripTypeScriptTypes("export const sum = (all: readonly number[]): number => all.length satisfies number;");
+  await loadTypeScript();
   // Fastify loads its compilers with the first server.
-  await Fastify().close();
+  await Fastify()
+    .get("/:id", () => "")
+    .close();
   // Each application imports it.
   await import("../../../host/api/public.ts");
   try {
@@ -21,4 +22,18 @@ export async function prepareHost(file: string, env: Env): Promise<void> {
   } catch {
     // The host reads the file again when it begins, and then says what is wrong.
   }
+}
+
+/** Node.js compiles its reader of TypeScript with the first module. `stripTypeScriptTypes` would print a warning. */
+async function loadTypeScript(): Promise<void> {
+  const sample = "data:text/javascript,";
+  // The compile cache must not know the text.
+  const source = `export const add = (all: readonly number[]): number => all.length + ${process.pid};`;
+  const hooks = registerHooks({
+    load: (url, context, next) =>
+      url === sample ? { format: "module-typescript", source, shortCircuit: true } : next(url, context),
+  });
+  // It fails if somebody has turned TypeScript off.
+  await import(sample).catch(() => undefined);
+  hooks.deregister();
 }
