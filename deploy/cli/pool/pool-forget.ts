@@ -6,6 +6,9 @@ import type { CommandOperation, Order } from "../cluster/operation.ts";
 import { decideOnPool, NAMED_POOL, onKnownPool, onPool, poolOutcome, type PoolOrder } from "./pool-operation.ts";
 import { stillIn } from "./pool-still-running.ts";
 
+/** Hosts report a pool only after each of them has closed it. */
+const SOON = ". If you have just taken it out of hotspare.yaml, try again as soon as hotspare status warns of it";
+
 export const poolForget: CommandOperation = {
   title: "Forget a pool",
   about:
@@ -14,7 +17,7 @@ export const poolForget: CommandOperation = {
   fields: [NAMED_POOL],
   asks: true,
   plan: async (given) => {
-    const order = isLost(given) ? onPool(given) : onKnownPool(given);
+    const order = isLost(given) ? onPool(given) : onKnownPool(given, SOON);
     const { pool, snapshot } = order;
     requireForgettable(order);
     return {
@@ -28,7 +31,7 @@ export const poolForget: CommandOperation = {
     };
   },
   run: async (given) => {
-    const order = isLost(given) ? onPool(given) : onKnownPool(given);
+    const order = isLost(given) ? onPool(given) : onKnownPool(given, SOON);
     const { pool } = order;
     requireForgettable(order);
     const decided = await decideOnPool(isLost(order) ? await exported(order) : order, { type: "pool-forget", pool });

@@ -37,14 +37,14 @@ export function onPool<Options>(order: Order<Options>): PoolOrder<Options> {
 }
 
 /** @throws {HotspareError} also HS_USAGE if the cluster does not have the pool and never forgot one of that name. */
-export function onKnownPool<Options>(order: Order<Options>): PoolOrder<Options> {
+export function onKnownPool<Options>(order: Order<Options>, advice = ""): PoolOrder<Options> {
   const { config } = order.client;
   const found = onPool(order);
   const { forgotten } = poolDecisions(order.snapshot.decisions);
   if (forgotten.includes(found.pool) || config.pools.some(({ id }) => id === found.pool)) return found;
   const known = config.pools.map(({ id }) => id).join(", ");
   throw new HotspareError("HS_USAGE", {
-    reason: `cluster ${config.cluster} has no pool ${found.pool}; it has ${known}`,
+    reason: `cluster ${config.cluster} has no pool ${found.pool}; it has ${known}${advice}`,
   });
 }
 

@@ -383,6 +383,11 @@ describe("pool forget", () => {
     });
   });
 
+  test("says when to try again for a pool that no host reports yet", async () => {
+    const err = expect.stringContaining("try again as soon as hotspare status warns of it") as string;
+    expect(await pool("forget", "former", "--yes")).toMatchObject({ code: 64, err });
+  });
+
   test("refuses the only pool", async () => {
     await pool("export", "orders", "--yes");
     await pool("forget", "orders", "--yes");
