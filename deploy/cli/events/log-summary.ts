@@ -94,12 +94,13 @@ export function summarizeLine(line: string, node: string): LogSummary | null {
   return trouble(`${node}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
 }
 
-/** A proxy may look between the two halves of a planned handover, and then knows no cause. */
-function summarizeGap({ pool, state, cause }: Fields): LogSummary | null {
+/** A proxy may look between the two halves of a handover, or hear of a takeover later than another one. */
+function summarizeGap(fields: Fields): LogSummary | null {
+  const { pool, state } = fields;
   const lasting = { of: `unserved ${text(pool)}`, over: state === "serving" };
   if (lasting.over) return { ...news(`${text(pool)} is served again`), lasting };
-  if (state !== "waiting" || cause) return null;
-  return { ...trouble(`${text(pool)} is not served`), lasting, isOfHandover: true, mayPass: true };
+  const gap = state === "waiting" ? summarizeEvent({ ...fields, type: "pool" }) : null;
+  return gap ? { ...gap, lasting, mayPass: true } : null;
 }
 
 const NEWS_MS = 5000;

@@ -28,7 +28,7 @@ export function watchReadResult(result: unknown, found: Found): void {
 
 function watchField(result: object, field: string, found: Found): void {
   if (field in result) return;
-  const get = (): undefined => void found(field, placeOfCall(traceCall(get), null));
+  const get = (): void => found(field, placeOfCall(traceCall(get), null));
   const set = (own: unknown): void =>
     void Object.defineProperty(result, field, { value: own, writable: true, enumerable: true });
   Object.defineProperty(result, field, { get, set, configurable: true });
