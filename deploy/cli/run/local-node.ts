@@ -102,11 +102,17 @@ export class LocalNode {
     next.once("error", forget).once("exit", forget);
   }
 
-  start(): void {
+  get isPrepared(): boolean {
+    return this.#next !== null;
+  }
+
+  /** @param isUrgent `false`: nobody waits for this start, so a prepared process stays for the next one. */
+  start(isUrgent = true): void {
     if (!existsSync(this.log)) this.#beginLog();
-    const child = this.#next ?? this.#spawn();
-    this.#next?.stdin?.write("\n");
-    this.#next = null;
+    const prepared = isUrgent ? this.#next : null;
+    const child = prepared ?? this.#spawn();
+    prepared?.stdin?.write("\n");
+    if (isUrgent) this.#next = null;
     this.#child = child;
     this.#hasStarted = true;
     this.#backoff.started();
@@ -165,7 +171,7 @@ export class LocalNode {
     this.#restart();
     this.#backoff.reset();
     this.resume();
-    if (this.#child === null) this.start();
+    if (this.#child === null) this.#startAfter(afterMs);
     else {
       this.#renewedAfterMs = afterMs;
       this.#child.kill(signal);
@@ -212,21 +218,24 @@ export class LocalNode {
     this.#tail.stop();
   }
 
+  #startAfter(ms: number): void {
+    if (ms === 0) this.start();
+    else this.#restart = this.#options.clock.after(ms, () => this.start(false));
+  }
+
   #noteEnd(how: string, code: number | null): void {
-    const { clock, ended } = this.#options;
+    const { ended } = this.#options;
     this.resume();
     if (this.#stopping) return;
     this.#tail.read();
     if (this.#renewedAfterMs !== null) {
       const afterMs = this.#renewedAfterMs;
       this.#renewedAfterMs = null;
-      if (afterMs === 0) return this.start();
-      this.#restart = clock.after(afterMs, () => this.start());
-      return;
+      return this.#startAfter(afterMs);
     }
     if (code !== null && HOPELESS.has(code)) return ended({ how, restartMs: null });
     const restartMs = this.#backoff.ended();
-    this.#restart = clock.after(restartMs, () => this.start());
+    this.#startAfter(restartMs);
     ended({ how, restartMs });
   }
 }

@@ -15,6 +15,7 @@ export interface WatchedHost {
   renew(signal: NodeJS.Signals, afterMs?: number): boolean;
   /** Makes its next start shorter. */
   prepare?(): void;
+  readonly isPrepared?: boolean;
   /** Looks at once whether it has become ready. */
   readLog?(): void;
 }
@@ -35,7 +36,7 @@ export interface AppRenewalOptions {
 const CALM_MS = 50;
 const LOOK_MS = 20;
 /** One standby is enough for the new code, and is ready sooner if no other one starts beside it. */
-const OTHERS_AFTER_MS = 1500;
+const OTHERS_AFTER_MS = 2500;
 /** A host that stops hands its pools over within this time, or not at all. */
 const HANDOVER_MS = 15_000;
 
@@ -66,8 +67,10 @@ export class AppRenewal {
     // A host that hands its pools over becomes a standby just before it ends, and its last lines may be read afterwards.
     if (host.pid === null || this.#isLeaving(host)) return;
     this.#ready.add(host);
-    this.#prepareNext();
-    if (this.#isUnfinished && !this.#isBusy && !this.#options.serves(host)) void this.#finish(host);
+    // Not while the user waits for the hosts, because it would slow them down.
+    const { hosts, serves } = this.#options;
+    if (hosts.every((one) => this.#ready.has(one)) || (serves(host) && this.#leaving.has(host))) this.#prepareNext();
+    if (this.#isUnfinished && !this.#isBusy && !serves(host)) void this.#finish(host);
   }
 
   /** A file is another now. */
@@ -76,10 +79,11 @@ export class AppRenewal {
     if (!this.#isBusy) void this.#renewWhileChanged();
   }
 
-  /** Only when all hosts have started, because it would slow them down. */
+  /** The next change may come before all hosts are back. */
   #prepareNext(): void {
     const { hosts, serves } = this.#options;
-    if (hosts.every((host) => this.#ready.has(host))) (hosts.find((host) => !serves(host)) ?? hosts[0])?.prepare?.();
+    const standbys = hosts.filter((host) => !serves(host) && !this.#isLeaving(host));
+    if (!standbys.some((host) => host.isPrepared)) (hosts.length === 1 ? hosts : standbys)[0]?.prepare?.();
   }
 
   async #finish(standby: WatchedHost): Promise<void> {
@@ -109,13 +113,13 @@ export class AppRenewal {
     if (urgent.length > 0) await this.#untilOneIsReady(urgent);
     const left = hosts.filter((host) => !urgent.includes(host));
     const serving = this.#serving(left);
-    const others = left.filter((host) => !serving.includes(host));
+    const others = left.filter((host) => !serving.includes(host)).toSorted((a, b) => rankOf(b) - rankOf(a));
     const renewed = others.filter((host, at) => this.#start(host, "SIGKILL", at === 0 ? 0 : OTHERS_AFTER_MS));
     if (renewed.length > 0 && serving.length > 0) {
       const cancel = this.#options.clock.after(SLOW_MS, () => this.#options.note(WAITS));
       await this.#untilOneIsReady(renewed);
       const canServe = await this.#canOneServe(renewed).finally(cancel);
-      if (!canServe) return;
+      if (!canServe) return this.#prepareNext();
     }
     await this.#renewServing(serving);
   }
@@ -183,3 +187,5 @@ export class AppRenewal {
     return this.#changed === null && hosts.some((host) => host.pid !== null);
   }
 }
+
+const rankOf = ({ isPrepared }: WatchedHost): number => Number(isPrepared === true);

@@ -161,3 +161,41 @@ test("the user learns why nothing happens while the only standby is offline", as
   Object.assign(standby, { pid: null });
   expect(notes[1]).toContain("goes on until a standby is ready");
 });
+
+test("a process waits for the next change as soon as the new code serves, and its host starts first then", async () => {
+  const renewed: string[] = [];
+  const host = (id: string): WatchedHost => {
+    const self: WatchedHost = {
+      pid: 1,
+      prepare: () => void Object.assign(self, { isPrepared: true }),
+      renew: (_signal, afterMs = 0) => {
+        if (afterMs === 0) renewed.push(id);
+        else Object.assign(self, { pid: null });
+        return true;
+      },
+    };
+    return self;
+  };
+  const [first, second, third] = [host("first"), host("second"), host("third")];
+  let primary = first;
+  const renewal = new AppRenewal({
+    clock: systemClock,
+    hosts: [first, second, third],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => "ready",
+    note: () => undefined,
+  });
+  renewal.changed("app.ts");
+  await until(() => renewed.length === 1);
+  renewal.ready(Object.assign(second, { pid: 2 }));
+  await until(() => renewed.length === 2);
+  expect(third.isPrepared).toBeUndefined();
+  primary = second;
+  renewal.ready(second);
+  Object.assign(first, { pid: 2 });
+  renewal.changed("app.ts");
+  await until(() => renewed.length === 3);
+  Object.assign(third, { pid: null });
+  expect(renewed).toEqual(["second", "first", "third"]);
+});
