@@ -14,6 +14,7 @@ import {
   JSON_EMPTY,
   KEY_DOUBTFUL,
   LISTENER_FAILED,
+  OBJECT_IN_TEXT,
   PROMISE_SENT,
   ROUTE_SILENT,
   ROWID_STALE,
@@ -262,6 +263,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [VALUE_MISSED]: (fields) => mistake(`${prefixOf(fields["request"])}the result of the pool is misread`, fields),
     [JSON_EMPTY]: (fields) => mistake(`${prefixOf(fields["request"])}a result loses its content`, fields),
     [SOCKET_UNAWAITED]: (fields) => mistake(`a listener of a WebSocket did not await ${text(fields["call"])}`, fields),
+    [OBJECT_IN_TEXT]: (fields) => mistake(OBJECT_IN_TEXT, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),
     [VALUES_MISSING]: (fields) =>

@@ -41,6 +41,8 @@ const MAX_TRACES = 100;
 const MAX_STATEMENTS = 1000;
 /** The text of a function that may leave statements to a promise has the first, and later the second. */
 const DEFERS = /\basync\b|\.then\(/;
+const OBJECT_TEXT = /\[object (?:Promise|Object)]/;
+const MAX_SEARCHED = 1000;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
@@ -62,6 +64,7 @@ export class CheckedDbs {
   /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
   readonly #late = new Set<string>();
   readonly #isOfUser: boolean;
+  #objectTexts = 0;
 
   constructor(slips: SlipLog, isOfUser: boolean) {
     this.#isOfUser = isOfUser;
@@ -152,6 +155,7 @@ export class CheckedDbs {
         isUsed = true;
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
+        if (this.#isOfUser) this.#lookForObjects(parameters, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -198,6 +202,16 @@ export class CheckedDbs {
   #lookForRowid(sql: string, call: Call, callee: (...args: never[]) => unknown): void {
     if (LAST_ROWID.test(sql)) this.#slips.staleRowid(placeOfCall(traceCall(callee), null));
     call.hasInserted = INSERTS.test(sql);
+  }
+
+  #lookForObjects(parameters: Values, callee: (...args: never[]) => unknown): void {
+    const text = parameters.find(
+      (one) => typeof one === "string" && one.length < MAX_SEARCHED && OBJECT_TEXT.test(one),
+    );
+    // Clients may send such texts for ever.
+    if (typeof text !== "string" || this.#objectTexts >= MAX_TRACES) return;
+    this.#objectTexts += 1;
+    this.#slips.objectText(text.includes("[object Promise]"), placeOfCall(traceCall(callee), null));
   }
 
   /** Afterwards, because a wrong value is an error of its own. */

@@ -31,6 +31,7 @@ export const STEP_RENAMED = "a step of a job has another name in each attempt, a
 export const PROMISE_SENT = "a response of the application has a promise, which the client gets as {}";
 export const ROUTE_SILENT = "a request of the application gets no response";
 export const VALUE_MISSED = "the application misreads a result of the pool";
+export const OBJECT_IN_TEXT = "an object has become a text in a value of an SQL statement";
 export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
@@ -173,6 +174,13 @@ export class SlipLog {
   /** A listener of a WebSocket has not used the result of a call. */
   unawaited({ call, place }: Slip): void {
     if (this.#isNew(place)) this.#log.warn({ call, place }, SOCKET_UNAWAITED);
+  }
+
+  objectText(isPromise: boolean, place: string | null): void {
+    const reason = isPromise
+      ? "it has [object Promise]. Is an `await` missing?"
+      : "it has [object Object]. Is a field or JSON.stringify missing?";
+    if (this.#isNew(place, OBJECT_IN_TEXT)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
   }
 
   staleRowid(place: string | null): void {

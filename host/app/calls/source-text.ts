@@ -28,9 +28,16 @@ export function placeOfProperty(place: string, name: string): string {
 
 /** A call of `prepare` that is a whole statement, so that nothing can run what it returns. */
 const LONE_PREPARE = /[{;}]\s*\w+\.prepare\(\s*,?\s*\)(?!\s*[.?[])/;
+const NAMED_PREPARE = /\b(?:const|let) (\w+)\s*=\s*\w+\.prepare\(\s*,?\s*\)(?!\s*[.?[])/g;
+const UNCALLED = /[{;}]\s*\w+(?:\.prepare\(\s*,?\s*\))?\s*\.run\s*[;}]/;
 
 /** Returns whether the text of a function prepares a statement and drops it. */
-export const dropsStatement = (source: string): boolean => LONE_PREPARE.test(source.replaceAll(TEXT_OR_COMMENT, " "));
+export function dropsStatement(source: string): boolean {
+  const code = source.replaceAll(TEXT_OR_COMMENT, " ");
+  const isUnused = ([, name]: RegExpExecArray): boolean =>
+    code.split(/\W+/).filter((word) => word === name).length === 1;
+  return LONE_PREPARE.test(code) || UNCALLED.test(code) || [...code.matchAll(NAMED_PREPARE)].some(isUnused);
+}
 
 /** Returns the code that would have run after the place, up to the end of its function and without inner functions. */
 export function restOfFunction(place: string): string {

@@ -687,6 +687,10 @@ export default (async (app, { pool }) => {
     if (!row) return "missing";
     return "found";
   });
+  app.post("/promise-in-text", (request) => {
+    const name: unknown = nextTurn("ann");
+    return pool.write(request, (db) => db.prepare(INSERT).run(`by ${String(name)}`));
+  });
   app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));

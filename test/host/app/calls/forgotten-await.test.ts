@@ -97,6 +97,7 @@ it("the log names the line that takes the result of a write for its value, and t
 it.each([
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
+  ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result", async (path, reason, at) => {

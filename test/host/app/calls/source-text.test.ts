@@ -46,6 +46,9 @@ it.each([
   ['(db) => { const add = db.prepare("insert"); for (const a of []) add.run(a); }', false],
   ['(db) => { const all = { add: db.prepare("a"), end: db.prepare("b") }; }', false],
   ['(db) => { // db.prepare("a");\n }', false],
+  ['(db) => { const add = db.prepare("insert"); }', true],
+  ['(db) => { const add = db.prepare("insert"); add.run; }', true],
+  ['(db) => { const done = db.prepare("insert").run(); }', false],
 ])("a dropped statement in %j: %s", (source, expected) => expect(dropsStatement(source)).toBe(expected));
 
 it.each([
