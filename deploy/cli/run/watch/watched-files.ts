@@ -7,7 +7,7 @@ import { sha256 } from "../../../../shared/hash.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
 import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
-import { importedFiles } from "./imported-files.ts";
+import { importedFiles, readsFile } from "./imported-files.ts";
 
 /** Files that a program runs. It may write others itself, which must not start it anew. */
 const CODE = new Set([
@@ -26,6 +26,8 @@ const CODE = new Set([
   ".lua",
   ".sql",
 ]);
+/** It counts only if an application reads it. */
+const PAGE = ".html";
 const FOREIGN = new Set(["node_modules", "__pycache__", "venv"]);
 
 /** The folder of each application, and the one in which an existing server starts; empty: there is no code to watch. */
@@ -72,9 +74,11 @@ export async function watchFiles(
   const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
       ignoreInitial: true,
-      ignored: (path, stats) => isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path))),
+      ignored: (path, stats) =>
+        isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path)) && extname(path) !== PAGE),
     }).on("all", (_, path) => {
       if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : edited)(path);
+      else if (extname(path) === PAGE && readsFile(entries, path)) changed(path);
     });
   const watchers = new Map(folders.map((folder) => [folder, watchCode(folder)]));
   const ends = [...watchers.keys()].map((folder) =>

@@ -55,7 +55,7 @@ it.each(["shop/prices.json", "common/tax.ts", "common/rates.json", "shop/index.h
     const top = mkdtempSync(join(root, "imports-"));
     const files = {
       "hotspare.yaml": "",
-      "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; readFileSync(new URL("./index.html", url)); save("./report.json");`,
+      "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; readFileSync(join(here, "..", "shop/index.html")); save("./report.json", "./report.html");`,
       "common/tax.ts": 'import rates from "./rates.json" with { type: "json" };',
       [name]: "",
     };
@@ -66,7 +66,7 @@ it.each(["shop/prices.json", "common/tax.ts", "common/rates.json", "shop/index.h
     const seen: string[] = [];
     const file = join(top, "hotspare.yaml");
     onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
-    writeFileSync(join(top, "shop/report.json"), "{}");
+    for (const report of ["report.json", "report.html"]) writeFileSync(join(top, "shop", report), "{}");
     writeFileSync(join(top, name), "{}");
     await until(() => seen.length > 0);
     expect(new Set(seen)).toEqual(new Set([join(top, name)]));
