@@ -203,10 +203,21 @@ const appName = (app: string): string =>
 
 // --- Output
 
+/** `--schema` reads no configuration, so its errors must name no pool. */
+function openWithoutPool(file: string, pool: PoolId): SourceFile {
+  try {
+    return new SourceFile(file, pool);
+  } catch (error) {
+    if (!isHotspareError(error) || error.code !== "HS_IMPORT_REFUSED") throw error;
+    const message = `Cannot import ${file}: ${String(error.details["reason"])}`;
+    throw new HotspareError(error.code, error.details, { cause: error.cause, message });
+  }
+}
+
 /** Needs no configuration: there may be no cluster yet. */
 function printSchema(file: string, options: ImportOptions, { print, warn }: CommandContext): void {
   const { json, pool } = options;
-  const source = new SourceFile(file, parsePoolId(pool ?? "main"));
+  const source = openWithoutPool(file, parsePoolId(pool ?? "main"));
   let [problems, schema]: [readonly SchemaProblem[], readonly SuggestedEntry[]] = [[], []];
   try {
     const { without, unknown } = leftOutTables(source, options.without);

@@ -30,6 +30,11 @@ it.each([
   expect(await importFile("given")).toMatchObject({ code: 65, err: expect.stringContaining(advice) });
 });
 
+it("import --schema names no pool in its refusal", async () => {
+  const err = expect.stringContaining("missing.db: ENOENT") as string;
+  expect(await importFile("missing.db", "--schema")).toMatchObject({ code: 65, err });
+});
+
 it("import lists the problems of the file's schema only when it refuses", async () => {
   expect(await importFile("source.db")).toMatchObject({ code: 65, err: expect.stringContaining("table log: ") });
   expect(await importFile("source.db", "--without", "f")).toMatchObject({ code: 0, err: "" });
