@@ -2,7 +2,13 @@
 import { html, type Html } from "../../proxy/admin/page/html.ts";
 import { localTime, ZONE } from "../../proxy/admin/page/local-time.ts";
 import { markOf } from "../../proxy/admin/page/marks.ts";
-import { EventDedup, unavailableLine, type ClusterEvent, type ReadEvents } from "../cli/events/cluster-event.ts";
+import {
+  EventDedup,
+  ToldOutages,
+  unavailableLine,
+  type ClusterEvent,
+  type ReadEvents,
+} from "../cli/events/cluster-event.ts";
 import { frame } from "./action-page.ts";
 
 export interface EventsPageParts {
@@ -26,8 +32,10 @@ const SOURCES: Readonly<Record<ClusterEvent["source"], string>> = {
 
 export function eventsPage({ found, find, source, troubles, path }: EventsPageParts): string {
   const once = new EventDedup();
+  const outages = new ToldOutages();
   const wanted = find.trim().toLowerCase();
   const matching = found.events
+    .map((event) => outages.withEnd(event))
     .filter((event) => event.source === source || !Object.hasOwn(SOURCES, source))
     .filter((event) => event.text !== null && once.isNew(event) && (event.trouble || !troubles))
     .filter(({ text, by }) => `${text} ${by}`.toLowerCase().includes(wanted))

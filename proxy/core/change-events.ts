@@ -32,6 +32,8 @@ export type ChangeEvent =
       readonly maintenance: string | null;
       readonly exported: readonly string[];
       readonly alone: readonly string[];
+      /** Absent: none. */
+      readonly forgotten?: readonly string[];
     }
   | { readonly type: "proxy"; readonly proxy: NodeId; readonly from: PeerState; readonly state: PeerState }
   | { readonly type: "verdict"; readonly host: NodeId; readonly from: Verdict["type"]; readonly verdict: Verdict }
@@ -94,6 +96,7 @@ export function decisionEvents(before: Decisions, after: Decisions): ChangeEvent
       maintenance: maintenance?.reason ?? null,
       exported: pools.exported.map(({ pool }) => pool),
       alone: pools.alone.map(({ pool }) => pool),
+      ...(pools.forgotten.length > 0 && { forgotten: pools.forgotten }),
     },
   ];
 }

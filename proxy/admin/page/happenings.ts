@@ -67,9 +67,12 @@ type Decided = Extract<ChangeEvent, { readonly type: "decided" }>;
 /** An event has the sum of all decisions, so the one before it shows what changed. */
 function changeText(now: Decided, before: readonly LoggedEvent[]): string {
   const last = before.findLast(({ event }) => event.type === "decided")?.event as Decided | undefined;
+  // A pool that is forgotten is exported no longer, and nobody has attached it.
+  const exported = last?.exported.filter((pool) => now.forgotten?.includes(pool) !== true);
   const changes = [
     ...difference(last?.offline, now.offline, ["is offline", "is back online"]),
-    ...difference(last?.exported, now.exported, ["is exported", "is attached"]),
+    ...difference(exported, now.exported, ["is exported", "is attached"]),
+    ...difference(last?.forgotten, now.forgotten ?? [], ["is forgotten", "is back"]),
     ...difference(last?.alone, now.alone, ["is served by one host alone", "fails over again"]),
     ...difference(asList(last?.maintenance).map(asMaintenance), asList(now.maintenance).map(asMaintenance), [
       "begins",

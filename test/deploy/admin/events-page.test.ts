@@ -52,3 +52,10 @@ test("the page of events shows one kind of them, and all for a kind that it does
   expect(linesWith("kim", false, "proxies")).toEqual([]);
   expect(linesWith("", false, "constructor")).toHaveLength(3);
 });
+
+test("the page of events says that a pool is served again, also after the gap of a switchover", () => {
+  const gap = event(1, "main is not served", { type: "pool", details: { pool: "main", state: "waiting" } });
+  const end = event(2, null, { type: "served", details: { pool: "main", host: "host-b" } });
+  const found = { events: [gap, end], silent: [] };
+  expect(eventsPage({ found, find: "", source: "", troubles: false, path: "/events" })).toContain("host-b serves main");
+});

@@ -41,6 +41,11 @@ test("the history shows what each decision changed, and not the sum of all", () 
   ]);
 });
 
+test("the history calls a forgotten pool forgotten, and not attached", () => {
+  const texts = logged([0, { ...decided, exported: ["main"] }], [1, { ...decided, revision: 2, forgotten: ["main"] }]);
+  expect(texts[0]).toBe("main is forgotten (revision 2)");
+});
+
 test("the history shows the interruption of a pool only if it lasted long", () => {
   const gone = { type: "pool", pool: MAIN, from: "serving", state: "waiting", cause: null } as const;
   const served = { type: "served", pool: MAIN, host: B, epoch: 2, phases: null } as const;
