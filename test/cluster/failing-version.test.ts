@@ -102,8 +102,10 @@ test("a takeover passes over the standby whose application has failed its writes
   const app = join(import.meta.dirname, "versioned-app.ts");
   nodes = await Nodes.make({ hosts: 3, app, placement: { ...ON_LOOPBACK, environment } });
   const write = async (): Promise<number> => (await fetch(`${nodes.url()}/tidy`, { method: "POST" })).status;
-  nodes.startAll();
+  for (const id of ["host-a", ...nodes.proxies.keys()]) nodes.start(id);
   expect(await nodes.served()).toBe("host-a");
+  for (const id of ["host-b", "host-c"]) nodes.start(id);
+  await until(async () => (await nodes.output("switchover", "--to", "host-b", "--dry-run")).includes("would move"));
   await until(async () => (await nodes.status()).pools[0]?.standbys.length === 2);
   await nodes.command("switchover", "--to", "host-b");
   for (let count = 0; count < 20; count += 1) expect(await write()).toBe(500);
