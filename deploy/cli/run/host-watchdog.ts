@@ -23,6 +23,8 @@ const LOOK_MS = 2000;
 const TIMEOUT_MS = 1000;
 /** Times `health.hang`. The proxies replace the host first, and its log names the line. */
 const HANGS = 3;
+/** So long after `health.hang` the host has logged the line of the loop. */
+const NAMED_MS = 3000;
 
 export class HostWatchdog {
   readonly #options: HostWatchdogOptions;
@@ -35,7 +37,7 @@ export class HostWatchdog {
     this.#task = new RepeatingTask({ clock: options.clock, gapMs: LOOK_MS, work: (signal) => this.#look(signal) });
   }
 
-  /** The hosts that run now must end anyway, so they get only `health.hang`. */
+  /** The hosts that run now must end anyway, so they get little more than `health.hang`. */
   changed(): void {
     this.#outdated = new Set(this.#options.hosts.map(({ pid }) => pid));
   }
@@ -52,7 +54,7 @@ export class HostWatchdog {
       if (pid === null || address === undefined) continue;
       const { body } = await askJson({ address, path: "/health", sockets, clock, timeoutMs: TIMEOUT_MS }, ProbeBody);
       const ageMs = body?.host === id ? (body.mainTickAgeMs ?? 0) : 0;
-      const limitMs = config.health.hangMs * (this.#outdated.has(pid) ? 1 : HANGS);
+      const limitMs = this.#outdated.has(pid) ? config.health.hangMs + NAMED_MS : config.health.hangMs * HANGS;
       if (ageMs <= limitMs || host.pid !== pid || signal.aborted) continue;
       note(`${id} has hung for ${Math.round(ageMs / 1000)} s, so up kills it`);
       host.kill();

@@ -199,17 +199,20 @@ test("up --watch replaces a host in an endless loop when the code is repaired", 
   const app = join(base, "app.mjs");
   const write = (body: string): void =>
     writeFileSync(app, `export default async (app) => void app.post("/", async () => { ${body} });\n`);
-  write("for (;;);");
+  const loops = join(base, "loops");
+  write(`process.getBuiltinModule("fs").writeFileSync(${JSON.stringify(loops)}, ""); for (;;);`);
   const up = startUp("--port", String(port), "--app", app, "--watch");
   await up.ready();
   const left = new AbortController();
   const hung = up.pids().get("host-a");
   fetch(url("/"), { method: "POST", signal: left.signal }).catch(() => undefined);
-  await until(() => up.says(/host-a is down/));
+  // After a takeover host-a would be a standby, which a change kills at once.
+  await until(() => existsSync(loops));
   left.abort();
   write('return "repaired";');
   await until(() => up.says(/host-a has hung for \d+ s, so up kills it/) && up.says(/host-a is standby/));
   expect(up.pids().get("host-a")).not.toBe(hung);
+  expect(up.says(/endless loop at .*app\.mjs:1/)).toBe(true);
   await until(async () => (await (await fetch(url("/"), { method: "POST" })).text()) === "repaired");
 });
 
