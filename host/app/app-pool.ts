@@ -20,6 +20,7 @@ import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
 import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
+import { missedInRead, missedInWrite, type MissedValue } from "./calls/missed-value.ts";
 import { LISTENER_FAILED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
@@ -108,7 +109,7 @@ export class AppPool implements Pool {
 
   read<T>(from: FastifyRequest | "linearizable" | "local", run: ReadRun<T>): Promise<T> {
     const trace = this.#watch?.reads.take() === true ? traceCall(READ) : null;
-    return this.#track("pool.read", from, () => this.#read(from, run), trace);
+    return this.#track("pool.read", from, () => this.#read(from, run, trace), trace);
   }
 
   on(event: PoolEvent, listener: () => void): () => void {
@@ -156,18 +157,22 @@ export class AppPool implements Pool {
       ? this.#access.write({ key: from === null ? null : textKey(from, name), run, origin })
       : this.#writeFor(this.#requireScope(from), name, run));
     const result = { value: JSON.parse(value) as T, lsn, replayed };
-    if (this.#watch?.results?.take() === true) this.#watch.slips.written(result, trace, this.#lineOf(from));
+    this.#returned((place) => missedInWrite(place, result.value), trace, from);
     return result;
   }
 
-  async #read<T>(from: FastifyRequest | "linearizable" | "local", given: ReadRun<T>): Promise<T> {
+  async #read<T>(
+    from: FastifyRequest | "linearizable" | "local",
+    given: ReadRun<T>,
+    trace: CallTrace | null,
+  ): Promise<T> {
     if (typeof given !== "function") throw misuse(needsFunction("read"));
     const run = this.#checked(given, { isWrite: false, request: this.#lineOf(from) });
     this.#checkOpen();
     const result = await (typeof from === "string"
       ? this.#access.read(namedConsistency(from), (db) => run(db, this.#seen))
       : this.#readFor(this.#requireScope(from), run));
-    if (this.#watch?.results?.take() === true) this.#watch.slips.read(result, this.#lineOf(from));
+    this.#returned((place) => missedInRead(place, result), trace, from);
     return result;
   }
 
@@ -231,6 +236,14 @@ export class AppPool implements Pool {
     // A batch runs in the async context of whoever began it. The function needs that of its caller, for its values and its failures.
     const caller = (PoolCalls.present ?? background).enter(() => new AsyncResource("hotspare"));
     return (db, second) => caller.runInAsyncScope(() => databases.run(given, db, second, use));
+  }
+
+  #returned(
+    find: (place: string) => MissedValue | null,
+    trace: CallTrace | null,
+    from: FastifyRequest | string | null,
+  ): void {
+    if (this.#watch?.background.forgives === true) this.#watch.slips.returned(find, trace, this.#lineOf(from));
   }
 
   #lineOf(from: FastifyRequest | string | null | undefined): string | null {
@@ -304,8 +317,6 @@ interface ApplicationWatch {
   /** Calls outside of requests. */
   readonly background: PoolCalls;
   readonly reads: TraceBudget;
-  /** `null`: the application is a part of Hotspare. */
-  readonly results: TraceBudget | null;
   readonly databases: CheckedDbs;
   readonly slips: SlipLog;
 }

@@ -112,7 +112,6 @@ export class AppServer {
     const watch = {
       background,
       reads: new TraceBudget(clock),
-      results: isOfUser ? new TraceBudget(clock) : null,
       databases: new CheckedDbs(slips, isOfUser),
       slips,
       clock,

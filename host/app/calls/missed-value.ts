@@ -1,49 +1,51 @@
 /**
- * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. The
- * results stay as they are, also in JSON, because programs may rely on them.
+ * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. It
+ * reads the source, so that the results stay as they are. In doubt it finds nothing.
  */
-import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import { sourceAt } from "./source-text.ts";
 
-type Found = (field: string, place: string | null) => void;
+export interface MissedValue {
+  readonly place: string;
+  readonly reason: string;
+}
 
-const MAX_FIELDS = 20;
-/** So far from a write its result is tested. */
+/** So far from a write its result is used. */
 const MAX_LINES = 30;
+const OF_RESULT: ReadonlySet<string> = new Set(["value", "lsn", "replayed"]);
+const TAKE_VALUE = "Write const { value } = await pool.write(…)";
+const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\})(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
 
-/** `found` hears who reads a field of the value in the result, as in `if (result.changes === 0)`. */
-export function watchWriteResult(result: { readonly value: unknown }, found: Found): void {
-  const { value } = result;
-  if (typeof value !== "object" || value === null) return;
-  for (const field of Array.isArray(value) ? ["length", "0"] : Object.keys(value).slice(0, MAX_FIELDS))
-    // JavaScript itself asks for these two.
-    if (field !== "then" && field !== "toJSON") watchField(result, field, found);
+/** @param place of the call. */
+export function missedInWrite(place: string, value: unknown): MissedValue | null {
+  const { line, lines, name, fields } = takenAt(place);
+  const isOfValue = (field = ""): boolean => !OF_RESULT.has(field) && Object.hasOwn(Object(value) as object, field);
+  const inValue = (field: string): string => `\`${field}\` is in its \`value\`. ${TAKE_VALUE}`;
+  const taken = fields.find(isOfValue);
+  if (taken !== undefined) return { place, reason: inValue(taken) };
+  if (name === undefined) return null;
+  for (const [at, text] of lines.entries()) {
+    // Another function may have a variable of that name.
+    if (at > 0 && new RegExp(String.raw`\b(?:const|let) ${name}\b|\b${name}\b[^=.]*=>`).test(text)) break;
+    const here = place.replace(/(?::\d+)+$/, `:${line + at}`);
+    const field = new RegExp(String.raw`(?<![\w.])${name}\??\.(\w+)`).exec(text)?.[1];
+    if (field !== undefined && isOfValue(field)) return { place: here, reason: inValue(field) };
+    if (new RegExp(String.raw`\bif ?\(!?${name}\)`).test(text))
+      return { place: here, reason: `it is an object, also if the row is missing. ${TAKE_VALUE}` };
+  }
+  return null;
 }
 
-/** `found` hears who takes `value` from rows, or from a row without such a column. */
-export function watchReadResult(result: unknown, found: Found): void {
-  if (typeof result !== "object" || result === null || !Object.isExtensible(result)) return;
-  if (Array.isArray(result) || Object.getPrototypeOf(result) === null) watchField(result, "value", found);
+export function missedInRead(place: string, result: unknown): MissedValue | null {
+  if (!takenAt(place).fields.includes("value") || "value" in (Object(result) as object)) return null;
+  return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
 }
 
-function watchField(result: object, field: string, found: Found): void {
-  if (field in result) return;
-  const get = (): void => found(field, placeOfCall(traceCall(get), null));
-  const set = (own: unknown): void =>
-    void Object.defineProperty(result, field, { value: own, writable: true, enumerable: true });
-  Object.defineProperty(result, field, { get, set, configurable: true });
-}
-
-/** Returns where the code asks `if (!result)` after the write at `place`, which is never true; `null`: nowhere. */
-export function placeOfTest(place: string): string | null {
-  const line = Number(/:(\d+):\d+$/.exec(place)?.[1]);
+/** Returns the lines from the call on, and the variable that gets its result, or the fields that are taken from it. */
+function takenAt(place: string) {
+  const line = Number(/:(\d+):\d+$/.exec(place)?.[1] ?? 1);
   const lines = sourceAt(place)
     .split("\n", line + MAX_LINES)
     .slice(line - 1);
-  const name = /\bconst (\w+)\s*=\s*await [\w.]*write\(/.exec(lines[0] ?? "")?.[1];
-  if (name === undefined) return null;
-  const isTest = (text: string): boolean => new RegExp(String.raw`\bif ?\(!?${name}\)`).test(text);
-  // Another function may have a variable of that name.
-  const at = lines.findIndex((text, index) => isTest(text) || (index > 0 && text.includes(`const ${name} `)));
-  return isTest(lines[at] ?? "") ? place.replace(/(?::\d+)+$/, `:${line + at}`) : null;
+  const [, name, list = ""] = TAKEN.exec(lines[0] ?? "") ?? [];
+  return { line, lines, name, fields: list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "") };
 }

@@ -6,7 +6,7 @@ import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import type { PoolCalls, Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
-import { placeOfTest, watchReadResult, watchWriteResult } from "./missed-value.ts";
+import type { MissedValue } from "./missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
@@ -36,9 +36,10 @@ export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
-const TAKE_VALUE = "Write const { value } = await pool.write(…)";
 /** Places whose calls end well are named once, and no more of them than this. */
 const MAX_PLACES = 1000;
+/** Finding the place of a call takes time, so only the first results of a process are looked at. */
+const MAX_RESULTS = 2000;
 /** Of a statement, in the log. */
 const MAX_LETTERS = 200;
 
@@ -48,6 +49,8 @@ export class SlipLog {
   readonly #log: Pick<Log, "error" | "warn">;
   readonly #places = new Set<string>();
   #lookups = 0;
+  readonly #returns = new Set<string>();
+  #results = 0;
 
   constructor(log: Pick<Log, "error" | "warn">) {
     this.#log = log;
@@ -150,19 +153,15 @@ export class SlipLog {
     this.#log.warn({ place: placeOfRoute(request), reason, ...fieldsOf(request) }, ROUTE_SILENT);
   }
 
-  /** Watches what the application does with the result of a write. */
-  written(result: { readonly value: unknown }, trace: CallTrace | null, request: string | null): void {
-    watchWriteResult(result, (field, place) =>
-      this.#missed(place, request, `\`${field.slice(0, MAX_LETTERS)}\` is in its \`value\`. ${TAKE_VALUE}`),
-    );
-    const place = result.value ? null : placeOfCall(trace, null);
-    if (place !== null && this.#isNew(place, "tested"))
-      this.#missed(placeOfTest(place), request, `it is an object, also if the row is missing. ${TAKE_VALUE}`);
-  }
-
-  read(result: unknown, request: string | null): void {
-    const reason = "pool.read returns the rows themselves, and only pool.write returns { value }";
-    watchReadResult(result, (_field, place) => this.#missed(place, request, reason));
+  /** Looks once for each place at what the application does with the result of a call. */
+  returned(find: (place: string) => MissedValue | null, trace: CallTrace | null, request: string | null): void {
+    if (trace === null || this.#results >= MAX_RESULTS) return;
+    this.#results += 1;
+    const place = placeOfCall(trace, null);
+    if (place === null || this.#returns.has(place)) return;
+    this.#returns.add(place);
+    const missed = find(place);
+    if (missed !== null) this.#log.warn({ ...missed, request }, VALUE_MISSED);
   }
 
   /** No error, because the write has committed. */
@@ -186,10 +185,6 @@ export class SlipLog {
   staleRowid(place: string | null): void {
     const reason = "its value is of another write. Return the id from the write that inserts the row";
     if (this.#isNew(place, ROWID_STALE)) this.#log.warn({ place, reason }, ROWID_STALE);
-  }
-
-  #missed(place: string | null, request: string | null, reason: string): void {
-    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 
   #isNew(place: string | null, what = ""): boolean {

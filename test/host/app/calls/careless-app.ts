@@ -672,14 +672,20 @@ export default (async (app, { pool }) => {
   app.post("/promised-field", () => ({ user: nextTurn("ann") }));
   app.post("/empty-object", () => ({ options: {} }));
   app.post("/whole-result", async (request) => {
-    const result = await pool.write(request, add("whole result"));
-    return { isMissing: (result as { readonly changes?: number }).changes === undefined, keys: Object.keys(result) };
+    const result: { lsn: number; changes?: number } = await pool.write(request, add("whole result"));
+    return { count: result.changes };
   });
-  app.post("/extended-result", async (request) =>
-    Object.assign(await pool.write(request, () => ({ id: 1 })), { id: 2, lsn: 0 }),
-  );
+  app.post("/field-of-result", async (request) => {
+    const { id } = await pool.write(request, () => ({ id: 1 })).then((all): { lsn: number; id?: number } => all);
+    return { id };
+  });
+  app.post("/right-results", async (request) => {
+    const { value } = await pool.read(request, (db) => db.prepare("select 1 as value").get() ?? { value: 0 });
+    const row = await pool.write(request, () => ({ id: 1 }));
+    return [row.value].map((row) => row.id + Number(value));
+  });
   app.post("/value-of-read", async (request) => {
-    const { value } = (await pool.read(request, (db) => db.prepare("select 1").all())) as { value?: unknown };
+    const { value } = await pool.read(request, (db): { length: number; value?: 1 } => db.prepare("select 1").all());
     return { value };
   });
   app.post("/tested-result", async (request) => {

@@ -83,25 +83,16 @@ it.each([
   expect(logged[0]?.place).toContain(placeOf(path, path));
 });
 
-it("the log names the line that takes the result of a write for its value, and the result stays the same", async () => {
-  const answer = async (path: string): Promise<unknown> =>
-    await (await fetch(`${address}${path}`, { method: "POST" })).json();
-  expect(await answer("/extended-result")).toEqual({ value: { id: 1 }, lsn: 0, replayed: false, id: 2 });
-  expect(await answer("/whole-result")).toEqual({ isMissing: true, keys: ["value", "lsn", "replayed"] });
-  await until(() => logged.length > 0);
-  expect(logged).toHaveLength(1);
-  expect(logged[0]?.reason).toContain("`changes` is in its `value`");
-  expect(logged[0]?.place).toContain(placeOf("/whole-result", "changes"));
-});
-
 it.each([
+  ["/whole-result", "`changes` is in its `value`", "result.changes"],
+  ["/field-of-result", "`id` is in its `value`", "{ id }"],
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
   ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
-])("the log names the line at which %s loses a result", async (path, reason, at) => {
-  expect(await post(path)).toBe("200");
+])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
+  expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);
   await until(() => logged.length > 0);
   expect(logged).toHaveLength(1);
   expect(logged[0]?.reason).toContain(reason);
