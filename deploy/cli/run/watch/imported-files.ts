@@ -1,9 +1,12 @@
 /** Finds the files that an application loads, by the text of its modules. */
+import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
 import { linesIn } from "../../../../shared/local-files.ts";
 
 const MODULE = /\.[cm]?[jt]s$/;
-const IMPORT = /\b(?:from|import|require|URL)[\s(]*["'](\.\.?\/[^"'\n]*\.(?:[cm]?[jt]s|json))["']/g;
+const IMPORT = /\b(from|import|require|URL)[\s(]*["'](\.\.?\/[^"'\n]*)["']/g;
+/** What `require` tries after a name. */
+const ENDINGS = ["", ".js", ".json", "/index.js"];
 const READING = /\breadFile(?:Sync)?\([^;]{0,300}/g;
 const MAX_FILES = 2000;
 
@@ -13,7 +16,13 @@ export function importedFiles(entries: readonly string[]): readonly string[] {
   for (const file of files) {
     if (!MODULE.test(basename(file)) || files.size >= MAX_FILES) continue;
     const text = linesIn(file).join("\n");
-    for (const [, path = ""] of text.matchAll(IMPORT)) files.add(resolve(dirname(file), path));
+    for (const [, word, path = ""] of text.matchAll(IMPORT)) {
+      // A URL names a worker, or JSON that the application may write.
+      const isLoaded = (one: string): boolean => MODULE.test(one) || (word !== "URL" && one.endsWith(".json"));
+      const tried = ENDINGS.map((ending) => resolve(dirname(file), `${path}${ending}`));
+      const found = tried.find((one) => isLoaded(one) && existsSync(one));
+      if (found !== undefined) files.add(found);
+    }
   }
   return [...files];
 }

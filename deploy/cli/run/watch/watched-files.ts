@@ -1,8 +1,8 @@
 /** Watches the code of the applications of a cluster, for `hotspare up --watch`. */
-import { existsSync, unwatchFile, watchFile, type Stats } from "node:fs";
+import { unwatchFile, watchFile, type Stats } from "node:fs";
 import { dirname, extname, isAbsolute, join, resolve, sep } from "node:path";
 import { watch, type FSWatcher } from "chokidar";
-import type { Clock } from "../../../../shared/clock.ts";
+import type { Cancel, Clock } from "../../../../shared/clock.ts";
 import { sha256 } from "../../../../shared/hash.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
 import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
@@ -64,10 +64,13 @@ export async function watchFiles(
   const isCovered = (path: string): boolean =>
     CODE.has(extname(path)) && folders.some((folder) => path.startsWith(folder + sep));
   const entries = pools.flatMap(({ app, run }) => (run === null && isAbsolute(app) ? [app] : []));
-  const findImported = (): string[] => importedFiles(entries).filter((path) => !isCovered(path) && existsSync(path));
+  const findImported = (): string[] => importedFiles(entries).filter((path) => !isCovered(path));
+  let cancelSearch: Cancel = () => undefined;
   const edited = (path: string): void => {
     changed(path);
-    imported.add(findImported());
+    // A checkout changes hundreds of files at once.
+    cancelSearch();
+    cancelSearch = clock.after(WRITTEN_MS, () => void (over.signal.aborted || imported.add(findImported())));
   };
   const imported = watch([file, ...findImported()], { ignoreInitial: true }).on("all", (_, path) => edited(path));
   const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);

@@ -49,14 +49,15 @@ it("a server that builds the same code again is not started anew, but after a de
   await until(() => seen.includes(source));
 });
 
-it.each(["shop/prices.json", "common/tax.ts", "common/rates.json", "shop/index.html"])(
+it.each(["shop/prices.json", "shop/settings.json", "common/tax.ts", "common/rates.json", "shop/index.html"])(
   "%s counts because the application loads it, and no file that it only writes",
   async (name) => {
     const top = mkdtempSync(join(root, "imports-"));
     const files = {
       "hotspare.yaml": "",
-      "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; readFileSync(join(here, "..", "shop/index.html")); save("./report.json", "./report.html");`,
+      "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; require("./settings"); readFileSync(join(here, "..", "shop/index.html")); save(new URL("./report.json", url), "./report.html");`,
       "common/tax.ts": 'import rates from "./rates.json" with { type: "json" };',
+      "shop/report.json": "",
       [name]: "",
     };
     for (const folder of ["shop", "common"]) mkdirSync(join(top, folder));
