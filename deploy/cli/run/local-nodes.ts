@@ -92,6 +92,7 @@ export class LocalNodes {
     // Without them it would seem that no host could show whether the new code can serve.
     this.#startOthers();
     this.#watchdog?.changed();
+    this.#shown.forgetTexts();
     this.#renewal.changed(path);
   }
 

@@ -53,6 +53,11 @@ export class ShownNews {
     else tellNow();
   }
 
+  /** After a change of the code the same error is news. */
+  forgetTexts(): void {
+    this.#texts.clear();
+  }
+
   stop(): void {
     for (const cancel of this.#held.values()) cancel();
   }

@@ -96,3 +96,11 @@ it("up says nothing of the gap in a handover, but of a longer one, and then of i
   }
   expect(lines).toEqual(["main is not served", "main is served again"]);
 });
+
+it("up shows the same error again after a change of the code", () => {
+  const shown = new ShownNews(new HandClock());
+  const error = { kind: "trouble", text: "host-c: Cannot load the application" } as const;
+  expect([shown.textOf(error), shown.textOf(error)]).toEqual([error.text, null]);
+  shown.forgetTexts();
+  expect(shown.textOf(error)).toBe(error.text);
+});
