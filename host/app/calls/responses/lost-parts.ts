@@ -1,7 +1,7 @@
 /** Finds what JSON shows as `{}`: a promise, as after `rows.map(async …)`, a map or a set. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
-/** Of one response. The first rows of a list show the slip. */
+/** The search looks at so many parts of a response. The first rows of a list show the slip. */
 const MAX_PARTS = 200;
 const MAX_OF_ONE = 30;
 

@@ -4,7 +4,7 @@ import type { Cancel, Clock } from "../../../../shared/clock.ts";
 
 export const SILENT_MS = 5000;
 
-/** Who has the request. */
+/** The part of the route that has the request. */
 export type Holder = "hook" | "handler";
 
 interface Watch {
