@@ -15,6 +15,7 @@ import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
 import { isJobWorker } from "../app/workers/worker-notices.ts";
 import { importModule } from "../app/modules/import-module.ts";
+import { placesOfId } from "../store/schema/entry-place.ts";
 import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 
 const LOAD_MS = 30_000;
@@ -107,7 +108,7 @@ export function checkApp(name: string, found: unknown): LoadedApp {
   const ids = new Set<string>();
   for (const [index, entry] of schema.entries()) {
     const wrong = wrongEntry(entry, ids);
-    if (wrong) throw invalid(name, `entry ${index + 1} of its schema ${wrong}`);
+    if (wrong) throw invalid(name, `entry ${index + 1} of its schema ${wrong}${placesText(entry, schema)}`);
     ids.add((entry as { id: string }).id);
   }
   const path = worker === undefined ? undefined : workerPath(name, worker);
@@ -128,6 +129,13 @@ function wrongEntry(entry: unknown, ids: ReadonlySet<string>): string | null {
   if (!Array.isArray(replaces) || replaces.some((text) => typeof text !== "string"))
     return `(${id}) has a \`replaces\` that is no list of its former texts`;
   return ids.has(id) ? `has the id ${id}, which an earlier entry has` : null;
+}
+
+function placesText(entry: unknown, schema: readonly unknown[]): string {
+  const idOf = (one: unknown): unknown => (one as { id?: unknown } | null | undefined)?.id;
+  const id = idOf(entry);
+  const places = typeof id === "string" ? placesOfId(id, schema.filter((one) => idOf(one) === id).length) : [];
+  return places.length === 0 ? "" : ` (${places.join(", ")})`;
 }
 
 /**

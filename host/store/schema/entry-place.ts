@@ -22,19 +22,30 @@ export function withEntryPlace(error: unknown, schema: readonly SchemaEntry[]): 
 
 /** Of several objects with that id it takes the one with the SQL. It names no place rather than a doubtful one. */
 function placeOf({ id, sql }: SchemaEntry): string | null {
+  const [firstLine = ""] = sql.trim().split("\n");
+  const found = objectsWithId(id);
+  const entries = found.filter(({ following }) => /\bsql\b/.test(following));
+  const exact = entries.filter(({ following }) => following.includes(firstLine));
+  return [exact, entries, found].find((some) => some.length === 1)?.[0]?.place ?? null;
+}
+
+/** Returns file and line of each of the `count` entries with this id; nothing if the files have more or fewer. */
+export function placesOfId(id: string, count: number): readonly string[] {
+  const places = objectsWithId(id).map(({ place }) => place);
+  return places.length === count ? places : [];
+}
+
+/** `following`: the source up to the next id. */
+function objectsWithId(id: string): readonly { readonly place: string; readonly following: string }[] {
   const quoted = id.replaceAll(/[^\w\s]/g, String.raw`\$&`);
   const key = new RegExp(String.raw`\bid["']?\s*:\s*(["'\x60])${quoted}\1`, "g");
-  const [firstLine = ""] = sql.trim().split("\n");
-  const found = [...files].flatMap((file) => {
+  return [...files].flatMap((file) => {
     const text = textOf(file);
     return [...text.matchAll(key)].map(({ 0: match, index }) => ({
       place: `${file}:${text.slice(0, index).split("\n").length}`,
       following: text.slice(index + match.length).split(/\bid["']?\s*:/, 1)[0] ?? "",
     }));
   });
-  const entries = found.filter(({ following }) => /\bsql\b/.test(following));
-  const exact = entries.filter(({ following }) => following.includes(firstLine));
-  return [exact, entries, found].find((some) => some.length === 1)?.[0]?.place ?? null;
 }
 
 function textOf(file: string): string {

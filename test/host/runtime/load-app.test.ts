@@ -183,6 +183,16 @@ exports.schema = ${text};\nexports.default = () => {};`,
     }
   });
 
+  it("says in which lines an id stands twice, or an entry lacks its SQL", async () => {
+    const app = (...entries: string[]) => `export default () => {};\nexport const schema = [\n${entries.join(",\n")}];`;
+    const twice = file("twice.mjs", app('{ id: "a", sql: "x" }', '{ id: "b", sql: "y" }', '{ id: "a", sql: "z" }'));
+    const empty = file("empty.mjs", app('{ id: "c", sql: "x" }', '{ id: "d", query: "y" }'));
+    expect(await loadInNode([twice, empty])).toEqual([
+      expect.stringContaining(`an earlier entry has (${twice}:3, ${twice}:5)`),
+      expect.stringContaining(`has no sql (${empty}:4)`),
+    ]);
+  });
+
   it("names file and line in a folder with odd characters", async () => {
     const odd = "My Prój #1 (50%) a:b $x's";
     const paths = [
