@@ -183,6 +183,7 @@ const HINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     jobs: "Operations are options, such as --retry <name>",
     "--at": 'Put the time into quotes: --at "yesterday 10:42"',
     restore: "Name the new file with --to",
+    sql: 'Put the whole query into quotes: "select * from orders"',
     up: "Name a folder with --folder, and an application with --app",
     "up --run": 'Put the whole command of --run into quotes: --run "node server.js"',
   },

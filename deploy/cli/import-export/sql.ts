@@ -30,6 +30,10 @@ interface SqlOptions extends CommandOptions, StateChoice {
   readonly database?: string;
 }
 
+/** Commands of `sqlite3`, `psql` and `mysql`. */
+const OF_A_SHELL = /^\s*(?:[.\\]|(?:show|describe)\s)/i;
+const LIST_TABLES = 'hotspare sql "select name, sql from sqlite_schema"';
+
 export function sqlCommand(command: Command, context: CommandContext): void {
   command
     .argument("<select>", "an SQL statement that reads")
@@ -49,6 +53,10 @@ export function sqlCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(select: string, options: SqlOptions, context: CommandContext): Promise<void> {
+  if (OF_A_SHELL.test(select)) {
+    const reason = `found ${select}, accepted is a query of SQLite. This one lists the tables: ${LIST_TABLES}`;
+    throw new HotspareError("HS_USAGE", { reason });
+  }
   const config = configIfNeeded(options, context);
   const folder = mkdtempSync(join(tmpdir(), "hotspare-sql-"));
   try {
