@@ -105,7 +105,9 @@ test.each([["switchover"], ["failover", "--yes"], ["checkpoint"], ["jobs"]])(
     expect(err).toMatch(
       /^hotspare: Cannot reach any host at .*(?:certificate of this machine|client's certificate).*expired/i,
     );
-    expect(JSON.parse((await status(file)).out)).toMatchObject({ hosts: [{ health: "unknown" }] });
+    const shownStatus = await status(file);
+    expect(JSON.parse(shownStatus.out)).toMatchObject({ hosts: [{ health: "unknown" }] });
+    expect(shownStatus.err).toMatch(/host-a listens, but the connection fails: .*expired/i);
   },
 );
 

@@ -116,7 +116,7 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
   if (source === "nobody") {
     const addresses = [...proxies.map(({ admin }) => admin), ...hosts.map(({ control }) => control)];
     const address = addresses.map(formatAddress).join(", ");
-    throw new HotspareError("HS_UNREACHABLE", { what: "any node", address, reason: "none of them answers" });
+    throw new HotspareError("HS_UNREACHABLE", { what: "any node", address, reason: silenceText(status) });
   }
   const unserved = pools.find((pool) => !isAsWanted(pool));
   if (!unserved) {
@@ -134,6 +134,14 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
     .join(": ");
   const doubt = mayBeCutOff(status) ? `. ${CUT_OFF}` : "";
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason: `${reason}${doubt}` });
+}
+
+/** A node whose TLS handshake fails is running, and a restart would not help it. */
+function silenceText({ hosts }: ClusterStatus): string {
+  const running = hosts.find(({ health, reason }) => health === "unknown" && reason !== null);
+  return running === undefined
+    ? "none of them answers"
+    : `${running.id} listens, but the connection fails: ${running.reason}. Run hotspare doctor`;
 }
 
 /** Clients of an address that no proxy has reach nothing, however well the pools are. */
