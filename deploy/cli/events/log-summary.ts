@@ -60,6 +60,8 @@ export interface LogSummary {
   readonly isSingle?: true;
   /** What many events with texts of their own have in common, such as the place of a mistake in the application. */
   readonly cause?: string;
+  /** Why the host cannot load the application. Each host finds the same at each start. */
+  readonly loadError?: string;
   /** A trouble that lasts, or its end. An end without a beginning is not shown: proxies also report it of a host that is new. */
   readonly lasting?: { readonly of: string; readonly over: boolean };
 }
@@ -75,8 +77,17 @@ const ERROR_LINE = /^hotspare: (?!internal error)/;
 /** Also a line of the log that a kill has cut off. */
 const NOT_PRINTED = /^(?:hotspare: |\{"level":|\(node:\d+\) Experimental|\(Use `node --trace)/;
 
+const LOAD_ERROR =
+  /(?<=^\S+: (?:the pool cannot be served here: )?)Cannot load the application .*?(?=(?: \(HS_APP_INVALID\))?$)/;
+
 /** Returns `null` if the line is not relevant. */
 export function summarizeLine(line: string, node: string): LogSummary | null {
+  const summary = summaryOf(line, node);
+  const [loadError] = LOAD_ERROR.exec(summary?.text ?? "") ?? [];
+  return summary !== null && loadError !== undefined ? { ...summary, loadError } : summary;
+}
+
+function summaryOf(line: string, node: string): LogSummary | null {
   const fields = line.startsWith("{") ? parseJson(line) : null;
   // An incomplete line, or not a log line.
   if (!isFields(fields))

@@ -187,7 +187,9 @@ export class LocalNodes {
   }
 
   #noteEnd(node: LocalNode, { how, restartMs }: NodeEnd): void {
+    const isNews = this.#shown.isEndNews(node.id);
     if (restartMs !== null) {
+      if (!isNews) return;
       const text = `${node.id} ${how}; it restarts in ${restartMs / 1000} s`;
       return this.#options.onSummary({ kind: "trouble", text }, node);
     }

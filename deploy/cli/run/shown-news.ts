@@ -8,6 +8,8 @@ const SAME_MS = 5000;
 const MOST_SINGLE = 5;
 /** So many lines that the application prints are shown in that time. The logs have all. */
 const MOST_PRINTS = 200;
+/** An error may have another text at each start. */
+const MOST_LOAD_ERRORS = 100;
 
 /** A handover takes less time. */
 const PASSES_MS = 2000;
@@ -34,6 +36,10 @@ export class ShownNews {
   readonly #inJobStack = new Set<string>();
   /** Troubles that may still pass, by the node that reports them. */
   readonly #held = new Map<string, Cancel>();
+  /** Errors of the present code that were shown. */
+  readonly #loadErrors = new Set<string>();
+  /** For each host that could not load the application at its present start: whether the error was news. */
+  readonly #unloaded = new Map<string, boolean>();
   #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
@@ -42,6 +48,8 @@ export class ShownNews {
 
   /** Calls `show` at once, later if the trouble may pass and does not, or never. */
   tell(news: LogSummary, node: string, show: (text: string) => void): void {
+    if (news.follows !== undefined) this.#noteLoaded(node);
+    if (news.loadError !== undefined && !this.#isNewLoadError(news.loadError, node)) return;
     const key = `${node} ${news.lasting?.of}`;
     const tellNow = (): void => {
       const text = this.textOf(news);
@@ -56,6 +64,14 @@ export class ShownNews {
   /** After a change of the code the same error is news. */
   forgetTexts(): void {
     this.#texts.clear();
+    this.#loadErrors.clear();
+  }
+
+  /** Call it when a node has ended. Returns `false` if an error that was shown before its start explains that. */
+  isEndNews(node: string): boolean {
+    const isNews = this.#unloaded.get(node) ?? true;
+    this.#unloaded.delete(node);
+    return isNews;
   }
 
   stop(): void {
@@ -87,6 +103,19 @@ export class ShownNews {
     this.#prints.count += 1;
     if (this.#prints.count <= MOST_PRINTS) return `${node} | ${line}`;
     return this.#prints.count === MOST_PRINTS + 1 ? "the application prints more: see the logs of the hosts" : null;
+  }
+
+  /** The code runs again, so the same error would be news. */
+  #noteLoaded(node: string): void {
+    this.#unloaded.delete(node);
+    this.#loadErrors.clear();
+  }
+
+  #isNewLoadError(error: string, node: string): boolean {
+    const isNew = !this.#loadErrors.has(error);
+    if (this.#loadErrors.size < MOST_LOAD_ERRORS) this.#loadErrors.add(error);
+    this.#unloaded.set(node, isNew || this.#unloaded.get(node) === true);
+    return isNew;
   }
 
   #textAgain(text: string, cause: string, most: number): string | null {

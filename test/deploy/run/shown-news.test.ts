@@ -97,6 +97,26 @@ it("up says nothing of the gap in a handover, but of a longer one, and then of i
   expect(lines).toEqual(["main is not served", "main is served again"]);
 });
 
+it("up shows an error in the code once for each save, however often hosts start with it", async () => {
+  const clock = new HandClock();
+  const shown = new ShownNews(clock);
+  const reason = "Cannot load the application app.ts: Expression expected (app.ts:21)";
+  const logged = JSON.stringify({ level: 50, msg: "the pool cannot be served here", reason });
+  const start = (host: string): readonly string[] => {
+    const lines: string[] = [];
+    for (const line of [logged, `hotspare: ${reason} (HS_APP_INVALID)`])
+      shown.tell(summarizeLine(line, host)!, host, (text) => void lines.push(text));
+    return shown.isEndNews(host) ? [...lines, "ended"] : lines;
+  };
+  const first = [`host-b: the pool cannot be served here: ${reason}`, "ended"];
+  expect(start("host-b")).toEqual(first);
+  await clock.pass(6000);
+  expect([start("host-c"), start("host-b")]).toEqual([[], []]);
+  expect(shown.isEndNews("host-c"), "an end with another cause").toBe(true);
+  shown.forgetTexts();
+  expect(start("host-b")).toEqual(first);
+});
+
 it("up shows the same error again after a change of the code", () => {
   const shown = new ShownNews(new HandClock());
   const error = { kind: "trouble", text: "host-c: Cannot load the application" } as const;
