@@ -41,6 +41,7 @@ export function missingEntries(
 ): readonly Operation[] {
   refuseTwice(entries);
   const known = readKnown(connection);
+  refuseOlder(known, entries);
   for (const [position, { id, hash }] of known.entries()) refuseChange(id, hash, position, entries);
   const missing = entriesFor(entries.slice(known.length), writeVersion);
   return missing.flatMap(({ id, sql }, index): Operation[] => [
@@ -73,6 +74,13 @@ function refuseTwice(entries: readonly SchemaEntry[]): void {
     if (ids.has(id)) throw refused(id, "two entries have this id");
     ids.add(id);
   }
+}
+
+/** An older application may also have the former text of an entry that was corrected since. Only an update helps it. */
+function refuseOlder(known: readonly KnownEntry[], entries: readonly SchemaEntry[]): void {
+  const id = known[entries.length]?.id;
+  if (id !== undefined && entries.every((entry, position) => entry.id === known[position]?.id))
+    throw new HotspareError("HS_SCHEMA_UNKNOWN", { id, solution: solutionOf(id, entries.length, entries) });
 }
 
 function refuseChange(id: string, hash: string, position: number, entries: readonly SchemaEntry[]): void {

@@ -400,6 +400,15 @@ test("the cure for an old application names an edited entry first, if that keeps
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(/^first repair the newer .*`replaces`/);
 });
 
+test("the doctor does not ask for the former application while another host takes the pool over", () => {
+  const unfit = "Cannot apply the schema entry b: UNIQUE constraint failed";
+  const hosts = [
+    { ...primary, report: report({}, { role: "taking-over" }) },
+    { ...standby, report: report({}, { unfit }) },
+  ];
+  expect(diagnose(facts({ hosts })).find(({ text }) => text.includes(unfit))?.mend).toMatch(/^correct that entry/);
+});
+
 test("the doctor blames no network for a host in an endless loop, whose queue of connections is full", () => {
   const hosts = [primary, { ...standby, report: report({ mainTickAgeMs: 95_000 }), unreached: "timeout" }];
   expect(diagnose(facts({ hosts })).filter(({ level }) => level === "error")).toMatchObject([

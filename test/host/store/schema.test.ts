@@ -43,6 +43,7 @@ describe("the schema's entries", () => {
       replicas.migrate(corrected);
       valueOf(replicas.write((db) => db.exec("insert into a values (3, 'y'), (4, 'y')")));
       expect(replicas.standby.schema).toEqual(["a", "u", "u-2"]);
+      expect(() => replicas.migrate([A, old]), "the version before").toThrow("run the application's newest version");
     }
   });
 

@@ -311,8 +311,8 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const app = pools.find(({ id }) => id === pool)?.app;
   const isShared = pools.some((other) => other.id !== pool && other.app === app);
   const known = CURES.find(({ unfit: words }) => words.test(unfit));
-  const isServed = reportedPools(facts).some((one) => one.pool === pool && one.serving);
-  // Only a host that serves can change the rows.
+  const isServed = reportedPools(facts).some((one) => one.pool === pool && (one.serving || one.role === "taking-over"));
+  // Only a host that serves can change the rows. One that takes over may be running a long entry.
   if (known?.unfit === ENTRY_FAILED && !isServed) return FORMER_APP;
   const isEdited = reportedPools(facts).some((one) => one.pool === pool && TEXT_CHANGED.test(one.unfit ?? ""));
   // The newer application would not help this host either.
