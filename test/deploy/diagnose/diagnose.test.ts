@@ -687,7 +687,9 @@ const rows: readonly Row[] = [
   ],
   [
     "a pool without a line that is newer than those that serve",
-    vaultIs({ unconfigured: [{ ...LOST, writtenMs: seen.pools[0]!.beganMs! + 60_000 }] }),
+    vaultIs({
+      unconfigured: [{ ...LOST, beganMs: seen.pools[0]!.beganMs! + 1000, writtenMs: seen.pools[0]!.beganMs! + 60_000 }],
+    }),
     "warning",
     /the vault has pool shop/,
   ],

@@ -44,6 +44,14 @@ test.each([
   expect(second?.text).toMatch(/^pool main is being taken over/);
 });
 
+test.each([
+  ["minutes, as while an operator edits one copy after the other", 300_000, "error"],
+  ["a day, so that both were served on purpose", 86_400_000, "warning"],
+])("the doctor judges a pool that was written beside the newer one for %s", (_, overlapMs, level) => {
+  const findings = diagnose(renamed({}, { ...ORDERS, writtenMs: seen.pools[0]!.beganMs! + overlapMs }));
+  expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({ level });
+});
+
 test("the doctor gives no advice to move a folder out of a vault that has no folders", () => {
   for (const [lost, newer] of [
     [ORDERS, "main"],

@@ -30,8 +30,8 @@ const SUBJECT = "vault";
 const MIN_BYTES = 64 * 1024 ** 2;
 const MIN_INODES = 1000;
 const LITTLE_BYTES = 1024 ** 3;
-/** Hosts read their configuration one after the other, and their clocks differ, so an old pool may outlive the start of its successor. */
-const OVERLAP_MS = 10_000;
+/** Operators edit one copy of the configuration after the other, so an old pool may outlive the start of its successor. */
+const OVERLAP_MS = 3_600_000;
 /** Well above the cache time of a network file system. */
 const NETWORK_CLEAN_DELAY_MS = 3_600_000;
 
