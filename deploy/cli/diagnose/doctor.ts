@@ -5,7 +5,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { diagnose } from "./findings/diagnose.ts";
 import type { ExplainedFinding } from "./findings/explained-findings.ts";
-import { findingsText } from "./findings/findings-text.ts";
+import { findingsText } from "./findings-text.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { Spinner } from "../terminal/spinner.ts";
 

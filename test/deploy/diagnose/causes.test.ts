@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
-import { findingsText } from "../../../deploy/cli/diagnose/findings/findings-text.ts";
+import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { findingsText } from "../../../deploy/cli/diagnose/findings/findings-text.ts";
+import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
 import type { ExplainedFinding as Finding } from "../../../deploy/cli/diagnose/findings/explained-findings.ts";

@@ -1,7 +1,7 @@
 /** What people read of the findings: each cause with its cure, and below it in one line what follows from it. Pure. */
 import { createColors } from "picocolors";
-import { safeText } from "../../terminal/safe-text.ts";
-import type { ExplainedFinding } from "./explained-findings.ts";
+import { safeText } from "../terminal/safe-text.ts";
+import type { ExplainedFinding } from "./findings/explained-findings.ts";
 
 /** More would hide the next cause. */
 const MOST_CONSEQUENCES = 3;
