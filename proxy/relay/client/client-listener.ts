@@ -7,6 +7,7 @@ import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { deadline } from "../../../shared/deadline.ts";
 import type { BoundServer, HandshakeLimits, Sockets } from "../../../shared/net/sockets.ts";
 import type { Address } from "../../../shared/net/address.ts";
+import { Branches } from "../../../shared/net/branches.ts";
 import { emptyQueue } from "./empty-queue.ts";
 import { plainAddress } from "./client-origin.ts";
 import { AnnouncedClients, type AnnouncedClient } from "./announced-clients.ts";
@@ -256,7 +257,7 @@ class ConnectionServer extends Server {
   readonly protocols: readonly string[] = ["h2", "http/1.1"];
   readonly handshakes: HandshakeLimits;
   readonly #prepare: (socket: Socket, accept: () => void) => void;
-  readonly #branches: Server[] = [];
+  readonly #branches = new Branches(SOCKET_OPTIONS);
   /** Number of connections so far. */
   accepted = 0;
 
@@ -275,38 +276,26 @@ class ConnectionServer extends Server {
 
   /** Everything that listens. */
   get all(): readonly [Server, ...Server[]] {
-    return [this, ...this.#branches];
+    return [this, ...this.#branches.all];
   }
 
   branch(): Server {
-    const branch = new Server(SOCKET_OPTIONS, (socket) => void this.emit("connection", socket));
-    this.#branches.push(branch);
-    return branch;
+    return this.#branches.add((socket) => void this.emit("connection", socket));
   }
 
   /** Returns a further listener whose connections are not those of this one, but which closes with it. */
   apart(accept: (socket: Socket) => void): BoundServer {
-    const open = (): Server => {
-      const server = new Server(SOCKET_OPTIONS, (socket) => {
+    const open = (): Server =>
+      this.#branches.add((socket) => {
         this.accepted += 1;
         this.#prepare(socket, () => accept(socket));
       });
-      this.#branches.push(server);
-      return server;
-    };
     return Object.assign(open(), { branch: open, closeIdleConnections: () => undefined });
   }
 
   /** Calls `done` when all connections have ended, of its branches, too. */
   override close(done: () => void = () => undefined): this {
-    const branches = this.#branches.splice(0);
-    let open = branches.length + 1;
-    const closed = (): void => {
-      open -= 1;
-      if (open === 0) done();
-    };
-    for (const branch of branches) branch.close(closed);
-    return super.close(closed);
+    return super.close(this.#branches.close(done));
   }
 
   /** `ClientListener` manages the connections; TLS uses this call to close connections without a finished handshake. */
