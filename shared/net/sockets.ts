@@ -22,6 +22,11 @@ export interface BoundServer extends Server {
   readonly handshakes?: HandshakeLimits;
   /** Closes connections without a request in progress. */
   closeIdleConnections(): void;
+  /**
+   * On Linux so many listeners share its port, all but one from `branch`. Node.js accepts only one connection from each in a
+   * turn of its event loop. Default: 1.
+   */
+  readonly queues?: number;
   /** Returns a further listener. `BoundServer` gets its connections, and closes it with itself. */
   branch?(): Server;
 }
@@ -107,7 +112,10 @@ export function trackLookup(socket: Socket, host: string): Socket {
 export const awaitsLookup = (socket: Socket): boolean => unresolved.has(socket);
 
 export const systemSockets: Sockets = {
-  listen: listenWith({}),
+  listen: (server, address, what) =>
+    (server.queues ?? 1) > 1 && process.platform === "linux"
+      ? listenWithQueues(server, address, what)
+      : bind(server, address, what, {}),
   dial: ({ host, port }, onread) =>
     trackLookup(connect({ host, port, noDelay: true, lookup: lookupName, ...(onread && { onread }) }), host),
 };
@@ -116,20 +124,40 @@ export const systemSockets: Sockets = {
  * Like `systemSockets`, but several processes of one user can listen on the same address. Each has its own queue, and
  * the kernel distributes connections among them. Linux only.
  */
-export const sharingSockets: Sockets = { ...systemSockets, listen: listenWith({ reusePort: true }) };
+export const sharingSockets: Sockets = {
+  ...systemSockets,
+  listen: (server, address, what) => bind(server, address, what, SHARED),
+};
 
-function listenWith(how: { readonly reusePort?: true }): Sockets["listen"] {
-  return async (server, address, what) => {
-    await new Promise<void>((resolve, reject) => {
-      const fail = (cause: Error): void => reject(portTaken(address, what, cause));
-      server.once("error", fail);
-      server.listen({ host: address.host, port: address.port, ...how }, () => {
-        server.off("error", fail);
-        resolve();
-      });
+const SHARED = { reusePort: true } as const;
+
+async function listenWithQueues(server: BoundServer, address: Address, what: string): Promise<Address> {
+  // Otherwise it would share the port with another node of the same user.
+  if (address.port !== 0) await requireFree(address, what);
+  const bound = await bind(server, address, what, SHARED);
+  // A name may have several addresses.
+  const same = { host: (server.address() as AddressInfo).address, port: bound.port };
+  const branches = Array.from({ length: (server.queues ?? 1) - 1 }, () => server.branch?.() ?? []).flat();
+  try {
+    await Promise.all(branches.map((branch) => bind(branch, same, what, SHARED)));
+  } catch (error) {
+    server.close();
+    throw error;
+  }
+  for (const branch of branches) branch.on("error", (error) => server.emit("error", error));
+  return bound;
+}
+
+async function bind(server: Server, address: Address, what: string, how: Partial<typeof SHARED>): Promise<Address> {
+  await new Promise<void>((resolve, reject) => {
+    const fail = (cause: Error): void => reject(portTaken(address, what, cause));
+    server.once("error", fail);
+    server.listen({ host: address.host, port: address.port, ...how }, () => {
+      server.off("error", fail);
+      resolve();
     });
-    return { host: address.host, port: (server.address() as AddressInfo).port };
-  };
+  });
+  return { host: address.host, port: (server.address() as AddressInfo).port };
 }
 
 /**

@@ -1,5 +1,7 @@
 /** Pools that are added to and removed from a listener while it serves others. */
 import { request as httpRequest } from "node:http";
+import { once } from "node:events";
+import { connect } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { AppListener } from "../../../../host/app/http/app-listener.ts";
 import { AppServer } from "../../../../host/app/app-server.ts";
@@ -158,4 +160,38 @@ it("the listener ignores the removal of an unknown pool", async () => {
   await start("stays");
   await listener.remove(LEAVES, 0);
   expect(await ask("/who", "stays")).toBe("stays");
+});
+
+it.runIf(process.platform === "linux")(
+  "accepts many connections in each turn, because turns are long on a busy machine",
+  async () => {
+    await start("one");
+    const count = 200;
+    let [accepted, turns] = [0, 0];
+    listener.router.http.on("connection", () => (accepted += 1));
+    const sockets = Array.from({ length: count }, () => connect(address).on("error", () => undefined));
+    const isDone = (): boolean => accepted === count;
+    for (; !isDone(); turns += 1) await new Promise((resolve) => void setImmediate(resolve));
+    for (const socket of sockets) socket.destroy();
+    expect(turns).toBeLessThan(count / 4);
+  },
+);
+
+it("lets the requests of all its connections finish before it closes", async () => {
+  await start("one");
+  const requests = Array.from({ length: 4 }, () => httpRequest({ ...address, path: "/held", agent: false }).end());
+  await until(() => events.length === requests.length);
+  const closing = listener.close(60_000);
+  await expect(once(connect(address), "connect")).rejects.toMatchObject({ code: "ECONNREFUSED" });
+  expect(events).not.toContain("one closed");
+  const responses = Promise.all(requests.map((request) => once(request, "response")));
+  release();
+  expect(await responses).toMatchObject(requests.map(() => [{ statusCode: 200 }]));
+  await closing;
+});
+
+it("does not share its port with another host", async () => {
+  await start("one");
+  const other = new AppListener({ clock: systemClock, sockets: systemSockets, log: silent });
+  await expect(other.listen(address)).rejects.toMatchObject({ code: "HS_PORT_TAKEN" });
 });
