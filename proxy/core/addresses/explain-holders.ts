@@ -32,13 +32,17 @@ export function whyMoved(
   rules: HolderRules,
 ): string | null {
   if (from === null || holder === null || from === holder) return null;
-  const last = membersOf(state, nowMs, rules).find(({ id }) => id === from);
+  const members = membersOf(state, nowMs, rules);
+  const last = members.find(({ id }) => id === from);
   const peer = state.peers.get(from);
   if (last?.fitness.leaving ?? peer?.report.leaving) return `${from} stops, is offline or accepts no connections`;
   if (last === undefined) return peer?.isRefused ? `the process of ${from} has ended` : `${from} sends no beats`;
   if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
   // No address moves for a shorter time without a host. Each proxy measures that time a little differently.
-  if (!last.fitness.routed && last.routedForMs > UNROUTED_MS / 2)
+  const isBetter = members.some(
+    ({ id, fitness }) => id === holder && (fitness.routed || (fitness.ready && !last.fitness.ready)),
+  );
+  if (isBetter && !last.fitness.routed && last.routedForMs > UNROUTED_MS / 2)
     return `${from} has no host for some pool, or a certificate of it has expired`;
   const hasOthers = [...last.claims.keys()].some((other) => other !== address);
   return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, through load or the network`;
