@@ -88,9 +88,15 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
   run: async (order) => {
     const { pool, from, answer } = await handOver(order, { dryRun: false });
     const { successor, fence, pauseMs } = answer;
+    // The new primary learns only from its first write whether it has the same trouble.
+    const refused = refusedWrites(order.snapshot, pool);
+    const writes =
+      refused === null
+        ? `writes waited for ${Math.round(pauseMs)} ms`
+        : `it may still refuse writes, so run hotspare doctor. Before the move ${refused}`;
     return {
-      text: `${successor} serves pool ${pool} in epoch ${fence?.epoch}, after ${from}; writes waited for ${Math.round(pauseMs)} ms`,
-      result: { pool, from, ...answer },
+      text: `${successor} serves pool ${pool} in epoch ${fence?.epoch}, after ${from}; ${writes}`,
+      result: { pool, from, ...answer, ...(refused !== null && { writesRefused: refused }) },
     };
   },
 };

@@ -59,6 +59,14 @@ test("switchover --dry-run promises no short pause while the vault is full", asy
   expect(answer).toMatchObject({ pauseMs: 5, writesRefused: expect.stringContaining("HS_VAULT_FULL") });
 });
 
+test("switchover does not say that writes have only waited while the vault is full", async () => {
+  nodes.report("host-a", {
+    ...nodes.reports.get("host-a")?.pools[0],
+    writesRefused: "HS_VAULT_FULL: 7 bytes are free",
+  });
+  expect((await switchover()).out).toMatch(/after host-a; it may still refuse writes, .*HS_VAULT_FULL/);
+});
+
 test("switchover waits as long as a takeover may take, so that it learns the outcome", async () => {
   const waited: number[] = [];
   const after: typeof systemClock.after = (delayMs, run) => {
