@@ -99,7 +99,12 @@ function problemAbove(folder: string, user: User, who: string): string | null {
   if (found === undefined) return null;
   if (found.uid === ROOT && (found.mode & 0o777) === 0)
     return `${parent} has mode 0000, as systemd shows a folder that it hides from a service${CURE}name a folder below /var/lib/hotspare in the configuration`;
-  if (!may(found, ENTER, user)) return `${owned(parent, found, user, who)}${CURE}chmod o+x ${quoted(parent)}`;
+  if (!may(found, ENTER, user)) {
+    // Within a folder of the user somebody has changed the owner, and then of all that lies below.
+    const isTaken = found.uid !== user.uid && statSync(dirname(parent)).uid === user.uid;
+    const cure = isTaken ? `chown -R ${idsOf(user)}` : "chmod o+x";
+    return `${owned(parent, found, user, who)}${CURE}${cure} ${quoted(parent)}`;
+  }
   if (statSync(folder, { throwIfNoEntry: false }) !== undefined || may(found, WRITE, user)) return null;
   const cure = `mkdir -m 700 ${quoted(folder)} && chown ${idsOf(user)} ${quoted(folder)}`;
   return `${folder} does not exist, and ${owned(parent, found, user, who)}${CURE}${cure}`;

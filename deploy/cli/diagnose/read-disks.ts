@@ -1,7 +1,7 @@
-/** Reads how much room the data folders of the hosts and servers on this machine have, and whether the hosts may use them. */
+/** Reads how much room the folders of the hosts, servers and members on this machine have, and whether they may use them. */
 import { stat, statfs } from "node:fs/promises";
 import type { Clock } from "../../../shared/clock.ts";
-import type { Config } from "../../../shared/config/settings/config.ts";
+import type { Config, VaultMember } from "../../../shared/config/settings/config.ts";
 import { accessProblem, userOf, type User } from "../../../shared/vault/access-problem.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import type { DiskFacts, MachineFacts } from "./findings/facts.ts";
@@ -10,7 +10,7 @@ const PATIENCE_MS = 2000;
 
 /** Leaves out folders that cannot be read: a host that has not started yet has none. Never throws. */
 export async function readDisks(
-  { hosts, pools, secret }: Config,
+  { hosts, pools, secret, vault }: Config,
   own: ReadonlySet<string>,
   { processes }: Pick<MachineFacts, "processes">,
   clock: Clock,
@@ -39,9 +39,15 @@ export async function readDisks(
     const disks = await read(host, data);
     return disks.map((disk) => ({ ...disk, pool, ...(isSameDisk && { freeBytes: Number.POSITIVE_INFINITY }) }));
   };
-  const found = hosts
-    .filter(({ id }) => own.has(id))
-    .flatMap(({ id, data }) => [read(id, data), ...pools.map((pool) => readServer(id, data, pool))])
-    .map((disks) => withTimeout(disks, [], { clock, timeoutMs: PATIENCE_MS }).catch(() => []));
+  // A member reports its room itself.
+  const readMember = async ({ id, folder }: VaultMember): Promise<readonly DiskFacts[]> =>
+    (await read(id, folder)).map((disk) => ({ ...disk, isOfMember: true, freeBytes: Number.POSITIVE_INFINITY }));
+  const isOwn = ({ id }: { readonly id: string }): boolean => own.has(id);
+  const found = [
+    ...hosts
+      .filter(isOwn)
+      .flatMap(({ id, data }) => [read(id, data), ...pools.map((pool) => readServer(id, data, pool))]),
+    ...vault.members.filter(isOwn).map(readMember),
+  ].map((disks) => withTimeout(disks, [], { clock, timeoutMs: PATIENCE_MS }).catch(() => []));
   return (await Promise.all(found)).flat();
 }

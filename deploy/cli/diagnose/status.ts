@@ -83,7 +83,9 @@ function withDisks(status: ClusterStatus, disks: readonly DiskFacts[]): ClusterS
     `the disk of ${folder} is full: ${formatBytes(freeBytes)} free`;
   const hosts = status.hosts.map((host) => {
     const denied =
-      host.health !== "up" ? disks.flatMap((disk) => (disk.host === host.id ? (disk.denied ?? []) : [])) : [];
+      host.health !== "up"
+        ? disks.flatMap((disk) => (disk.host === host.id && !disk.isOfMember ? (disk.denied ?? []) : []))
+        : [];
     const texts = [...denied, ...full.filter((disk) => disk.host === host.id).map(textOf)];
     return texts.length === 0 ? host : { ...host, alarms: [...texts, ...host.alarms] };
   });

@@ -52,6 +52,8 @@ export const trouble = {
   network: "this machine is cut off",
   /** The clocks of several nodes differ from that of this machine. */
   clocks: "clocks",
+  /** The vault's member on this machine may not use its folder. */
+  memberFolder: "the folder of this machine's member",
   /** No host can use the vault. */
   vault: "the vault is away",
   full: "the vault is full",

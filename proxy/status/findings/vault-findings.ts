@@ -35,7 +35,9 @@ export function memberFindings({ members, self }: JudgedView): readonly Finding[
   const isUnknown = strangersHere(members).length > 0;
   const cure = CURES[order] ?? (isUnknown ? `Repair ${here}.` : "Repair its machine.");
   const finding = warn(sentence(headline), `${detail.join(". ")}.`, step(cure, mend, command));
-  const follows = [isUnknown ? [trouble.tlsSwitch, trouble.stranger, trouble.network] : [trouble.network]];
+  const follows = [
+    isUnknown ? [trouble.tlsSwitch, trouble.stranger, trouble.network] : [trouble.network, trouble.memberFolder],
+  ];
   if (votes >= MAJORITY)
     return [
       {

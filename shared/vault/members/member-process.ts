@@ -5,6 +5,7 @@ import { rest, type Clock } from "../../clock.ts";
 import { isHotspareError, reasonOf } from "../../errors.ts";
 import type { Address } from "../../net/address.ts";
 import type { Sockets } from "../../net/sockets.ts";
+import { accessProblem } from "../access-problem.ts";
 import { unsuitable } from "../data-failure.ts";
 import { directoryIo } from "../directory/directory-io.ts";
 import { programVersion } from "../../runtime/program-version.ts";
@@ -40,7 +41,8 @@ export async function startMember(options: MemberProcessOptions): Promise<Runnin
   const member = await openMember(options);
   const die = (thrown: unknown): void => {
     const isThere = existsSync(options.folder);
-    const error = isThere ? thrown : unsuitable(options.folder, "it is gone, as after its disk was unmounted", thrown);
+    const lost = (): string => accessProblem(options.folder) ?? "it is gone, as after its disk was unmounted";
+    const error = isThere ? thrown : unsuitable(options.folder, lost(), thrown);
     log.error(
       { reason: reasonOf(error) },
       isHotspareError(error) ? EXCHANGED : "the disk of the vault's member failed",

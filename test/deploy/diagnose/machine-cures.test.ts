@@ -7,7 +7,7 @@ import { randomUUID } from "node:crypto";
 import { chmodSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { Lan, whyNoLan } from "../../cluster/lan.ts";
 import { Nodes, ON_LOOPBACK } from "../../cluster/nodes.ts";
 import { MAIN } from "../../program.ts";
@@ -45,6 +45,35 @@ async function cureOf(cause: RegExp): Promise<string> {
 
 const content = (): Promise<void> => until(async () => (await errors()).length === 0, PATIENTLY);
 
+async function startUnprivileged(options: Parameters<typeof Nodes.make>[0]): Promise<void> {
+  let words: string[] = [];
+  nodes = await Nodes.make({ ...options, placement: { ...ON_LOOPBACK, launcher: () => words } });
+  // Members have run as root, to make the vault.
+  await Promise.all(nodes.members.map((id) => nodes.signal(id, "SIGTERM")));
+  words = ["setpriv", `--reuid=${USER}`, `--regid=${GROUP}`, "--clear-groups"];
+  execFileSync("chown", ["-R", `${USER}:${GROUP}`, nodes.folder]);
+  // The folder of the test run lets only its own user in.
+  chmodSync(tmpdir(), statSync(tmpdir()).mode | 0o011);
+  for (const id of nodes.members) nodes.start(id);
+  nodes.startAll();
+  await nodes.served();
+  await content();
+}
+
+test.skipIf(!isRoot)("the doctor's first advice helps when the folders of the members were given to root", async () => {
+  await startUnprivileged({ hosts: 3, onMembers: true });
+  onTestFinished(() => nodes.end());
+  const { members } = nodes;
+  chmodSync(join(nodes.folder, "vault"), 0o700);
+  execFileSync("chown", ["-R", "root:root", join(nodes.folder, "vault")]);
+  await until(() => !members.some((id) => nodes.runs(id)));
+  expect(nodes.log("host-b-member")).toMatch(/belongs to root \(0\) .* To do: chown -R/);
+  const advice = await cureOf(/^the vault's member host-a cannot use its folder: \S+ belongs to root/);
+  execFileSync("sh", ["-c", /^run (chown -R [^,]+), then start hotspare member/.exec(advice)?.[1] ?? "false"]);
+  for (const id of members) nodes.start(id);
+  await content();
+});
+
 describe.skipIf(!isRoot)("the doctor's first advice helps when the data folder of host-b was given to root", () => {
   const folder = (): string => join(nodes.folder, "data", "host-b");
   const chown = (): unknown => execFileSync("chown", ["-R", "root:root", folder()]);
@@ -58,15 +87,8 @@ describe.skipIf(!isRoot)("the doctor's first advice helps when the data folder o
   const cause = /^host-b cannot use its data folder: \S+host-b\S* belongs to root \(0\) .* host-b runs as nobody /;
 
   beforeAll(async () => {
-    const launcher = (): string[] => ["setpriv", `--reuid=${USER}`, `--regid=${GROUP}`, "--clear-groups"];
-    const pools = "pools: [{ id: one }, { id: two, routes: [{ path: /two }] }]";
-    nodes = await Nodes.make({ hosts: 2, placement: { ...ON_LOOPBACK, launcher }, extra: pools, onMembers: false });
-    execFileSync("chown", ["-R", `${USER}:${GROUP}`, nodes.folder]);
-    // The folder of the test run lets only its own user in.
-    chmodSync(tmpdir(), statSync(tmpdir()).mode | 0o011);
-    nodes.startAll();
-    await nodes.served();
-    await content();
+    const extra = "pools: [{ id: one }, { id: two, routes: [{ path: /two }] }]";
+    await startUnprivileged({ hosts: 2, extra, onMembers: false });
   });
   afterAll(() => nodes.end());
 

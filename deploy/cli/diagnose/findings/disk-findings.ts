@@ -12,8 +12,9 @@ const OF_UNIT = /^\/(?:var\/lib|mnt)\/hotspare(?:\/|$)/;
 export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
   disks.filter(({ freeBytes }) => freeBytes < MIN_BYTES);
 
-export const diskFindings = ({ config, disks, hosts }: DoctorFacts): readonly FindingLine[] => [
-  ...disks.flatMap(({ host, folder, denied, pool }) => {
+export const diskFindings = ({ config, disks, hosts, members }: DoctorFacts): readonly FindingLine[] => [
+  ...disks.flatMap(({ host, folder, denied, pool, isOfMember }) => {
+    if (isOfMember) return deniedToMember(host, denied, members);
     // Access lists, of which this command knows nothing, may give a host that works well more rights.
     if (denied === null || hosts.some((one) => one.host.id === host && isWell(one, pool))) return [];
 
@@ -42,6 +43,14 @@ export const diskFindings = ({ config, disks, hosts }: DoctorFacts): readonly Fi
     ),
   ),
 ];
+
+function deniedToMember(id: string, denied: string | null, members: DoctorFacts["members"]): readonly FindingLine[] {
+  if (denied === null || members.some((one) => one.id === id && one.state === "votes")) return [];
+  const [reason = "", command = ""] = denied.split(CURE);
+  const text = `the vault's member ${id} cannot use its folder: ${reason}`;
+  const mend = `run ${command}, then start hotspare member --id ${id}, unless a supervisor does`;
+  return [passingError("members", text, mend, { states: [trouble.memberFolder] })];
+}
 
 const isWell = ({ report }: HostFacts, server: string | undefined): boolean =>
   report !== null &&

@@ -62,6 +62,8 @@ export interface TlsFacts {
 export interface DiskFacts {
   /** The pool whose server has that folder. Absent: it is the host's own. */
   readonly pool?: string;
+  /** It is the folder of the vault's member on the machine of that host. */
+  readonly isOfMember?: true;
   readonly host: string;
   readonly folder: string;
   readonly freeBytes: number;
@@ -168,6 +170,8 @@ export interface DoctorFacts {
   readonly secret: SecretFacts;
   readonly tls: readonly TlsFacts[];
   readonly vault: VaultFacts;
+  /** Hosts still serve from another vault than `vault`. */
+  readonly isVaultMoving?: true;
   /** Of the vault; none: it is in a folder or bucket. */
   readonly members: readonly MemberState[];
   /** With which jobs the workers of a pool are busy while others wait. */
