@@ -19,8 +19,15 @@ export function noSuccessorText(
   const idle = new Set<string>(config.hosts.flatMap((host) => (host.candidate ? [] : [host.id])));
   const others = hosts.filter((host) => host.id !== primary && !idle.has(host.id));
   if (others.length === 0) return null;
-  const what = primary === null ? "no host can take it over now" : "no failover is possible now";
-  const stale = oldVaultText({ hosts, proxies });
+  const sure = primary === null ? "no host can take it over now" : "no failover is possible now";
+  // A proxy that all standbys reject says nothing about what the other proxies can order.
+  const [shutOut, ...more] = proxies.filter(({ certificates = [] }) =>
+    others.every((host) => isDataRejected(certificates, host.id)),
+  );
+  const isOneView = shutOut !== undefined && more.length === 0 && proxies.length > 1;
+  const what = isOneView ? `${shutOut.id} cannot order a failover now, but other proxies may` : sure;
+  // A host with an alarm of its own could not serve after a restart of the proxies either.
+  const stale = others.every(({ alarms }) => alarms.length > 0) ? null : oldVaultText({ hosts, proxies });
   if (stale !== null) return `${what} (${stale})`;
   const why = (host: HostStatus): string => {
     const blind = proxies.filter(({ certificates = [] }) => isDataRejected(certificates, host.id));

@@ -1,5 +1,6 @@
 /** `hotspare config diff`: asks every node for its configuration, shows the differences from this file, and says which copy is the odd one. */
 import type { Command } from "commander";
+import { restartCaution } from "../../../proxy/status/node-remarks.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
@@ -45,10 +46,11 @@ async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: Com
   const odd = oddCopy(config, copies, writesOf(reports));
   const wrong = nodes.filter(({ problem }) => problem !== null);
   const waiting = nodes.filter(({ pendingRestart }) => pendingRestart.length > 0);
+  const caution = restartCaution(waiting.flatMap(({ pendingRestart }) => pendingRestart));
   const mends = [
     ...(wrong.length === 0 ? [] : [`correct the file on the machines of ${namesOf(wrong)}`]),
     ...(odd === null ? [] : [odd.mend]),
-    ...(waiting.length === 0 ? [] : [`restart ${namesOf(waiting)}`]),
+    ...(waiting.length === 0 ? [] : [`restart ${namesOf(waiting)}${caution}`]),
   ];
   const reason = odd?.reason ?? (wrong.length > 0 ? "a file is not valid" : "they wait for a restart");
   return { reason, mend: mends.join(". Then ") };

@@ -13,3 +13,15 @@ test("a rejected certificate does not hide that a standby has an old application
     "host-b: its schema is older; a certificate is rejected between it and proxy-1",
   );
 });
+
+test("one proxy with an expired certificate does not speak for the others", () => {
+  const { config, status } = facts();
+  const pool = { ...status.pools[0]!, id: "main", primary: "host-a", able: [] };
+  const host = { ...status.hosts[0]!, id: "host-b", alarms: [] };
+  const certificates = [
+    { reason: "tls.data.ca: requests get no new connection to host-b, because it has expired", isRejected: true },
+  ];
+  const blind = { id: "proxy-1", certificates };
+  expect(noSuccessorText(pool, [host], config, [blind, { id: "proxy-2" }])).toMatch(/^proxy-1 cannot order a failover/);
+  expect(noSuccessorText(pool, [host], config, [blind, { ...blind, id: "proxy-2" }])).toMatch(/^no failover is/);
+});

@@ -14,6 +14,7 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { oddCopy, writesOf } from "./odd-copy.ts";
+import { isStartedBeforeCopy } from "./vault-move.ts";
 import { doctorView, viewLines } from "./view-lines.ts";
 import type { JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 
@@ -36,13 +37,16 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   );
   const careful = (line: FindingLine): FindingLine =>
     line.mend?.startsWith("restart ") ? { ...line, mend: `${caution}${isOfData ? AT_ONCE : ""}${line.mend}` } : line;
+  // While the vault is moved the copies differ on purpose, and nodes restart in an order of their own.
+  const mayRestart = switching === null && !facts.isVaultMoving && !isStartedBeforeCopy(facts);
   return [
     ...obstacles,
-    ...(switching === null ? copies(facts).map(careful) : [{ ...switching, mend: `${caution}${switching.mend}` }]),
+    ...(switching === null ? [] : [{ ...switching, mend: `${caution}${switching.mend}` }]),
+    ...(mayRestart ? copies(facts).map(careful) : []),
     ...unwrittenLists(facts),
     ...undeletedNodes(facts),
     ...viewLines(facts, SUBJECT),
-    ...(switching === null ? restarts(view).map(careful) : []),
+    ...(mayRestart ? restarts(view).map(careful) : []),
     ...machines(config),
     ...candidates(config),
     ...proxies(config),

@@ -1,5 +1,6 @@
 /** Checks by the reports of the hosts themselves whether another one could take each pool over. Pure. */
 import { isKnownLag } from "../../../../proxy/status/day-history.ts";
+import { MOVING_GUIDE } from "../../../../proxy/status/node-remarks.ts";
 import type { PoolConfig } from "../../../../shared/config/settings/config.ts";
 import { exclusionReason, poolDecisions } from "../../../../shared/formats/revisions/decisions.ts";
 import {
@@ -30,6 +31,7 @@ import {
   warning,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
+import { isStartedBeforeCopy } from "./vault-move.ts";
 import { viewLines } from "./view-lines.ts";
 
 const SUBJECT = "pools";
@@ -96,9 +98,11 @@ function behindAlike(
       ? `do not stop ${whole.join(", ")}, which has every write. Run ${commands} now: the vault then has them again. Keep the newest vault until hotspare vault verify misses no stored file`
       : isServed
         ? `keep the data folder of ${hosts}: it may have the only copy of these writes; see ${guide}`
-        : `${putBack(pools, facts)}. If the newest vault is lost, keep all data folders, and see ${guide}`;
+        : `${isStartedBeforeCopy(facts) ? COPY_FIRST : ""}${putBack(pools, facts)}. If the newest vault is lost, keep all data folders, and see ${guide}`;
   return [passingError("vault", text, mend, { states: pools.map(trouble.behind) })];
 }
+
+const COPY_FIRST = `if you are moving the vault, the hosts have restarted before the copy: go on with step 3 of ${MOVING_GUIDE}. Otherwise `;
 
 /** Any pool may have written to the older vault before it stopped. Then neither vault has everything, so the cure only adds. */
 function putBack(behindPools: readonly string[], { status }: DoctorFacts): string {

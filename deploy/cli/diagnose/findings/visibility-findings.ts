@@ -91,8 +91,8 @@ function ownReport({ host, report }: Responding, { config }: DoctorFacts): reado
 }
 
 /** A host that cannot write at all has its own finding, and so has one whose main thread stands still. */
-function visibleFromHere({ host, report }: Responding, { vault }: DoctorFacts): readonly FindingLine[] {
-  if (!vault.seen || !report.probe.ok || report.mainTickAgeMs > STALLED_MS) return [];
+function visibleFromHere({ host, report }: Responding, { vault, isVaultMoving }: DoctorFacts): readonly FindingLine[] {
+  if (!vault.seen || isVaultMoving || !report.probe.ok || report.mainTickAgeMs > STALLED_MS) return [];
   return hintFindings(
     host.id,
     vault.hints.find((hint) => hint.host === host.id),
