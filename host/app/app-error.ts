@@ -61,6 +61,12 @@ export function logHandledError(request: FastifyRequest, { statusCode }: Fastify
   if ((statusCode >= 500 || isBug(error)) && unjudged.delete(request)) logIfMistake(error, request, 500);
 }
 
+/** Logs the error to which the application's own handler gives no answer. */
+export function logUnanswered(request: FastifyRequest): void {
+  const error = unjudged.get(request);
+  if (unjudged.delete(request)) logFailure(request, error, error);
+}
+
 /** The result code of SQLite for a wrong statement. A broken constraint has another one, and may be the client's fault. */
 const SQLITE_ERROR = 1;
 

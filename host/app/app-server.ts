@@ -30,6 +30,7 @@ import {
   logKeptRefusal,
   logLateFailure,
   logOwnStatus,
+  logUnanswered,
   noteError,
   RequestLog,
   sendNotFound,
@@ -133,7 +134,10 @@ export class AppServer {
     if (isOfUser) {
       watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
       watchLostParts(server.fastify, (part, request) => slips.lost(part, pool.scopeOf(request)?.calls, request));
-      watchSilentRoutes(server.fastify, clock, (by, request) => slips.silent(by, request));
+      watchSilentRoutes(server.fastify, clock, (by, request) => {
+        if (by === "errorHandler") logUnanswered(request);
+        slips.silent(by, request);
+      });
     }
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
     if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
@@ -176,7 +180,8 @@ export class AppServer {
     access.on("standby", () => this.unrepeatable.resume());
     this.failedWrites = new FailedWrites(clock);
     this.fastify = Fastify({
-      loggerInstance: log,
+      // So the terminal of `up` can tell what the application logs from the host's own news.
+      loggerInstance: this.#hasCodeOfUser ? log.child({ byApplication: true }) : log,
       logController: new RequestLog({ disableRequestLogging: true }),
       bodyLimit: bodyLimitBytes,
       trustProxy: trustedProxies === undefined ? true : [...trustedProxies],
@@ -236,6 +241,8 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
   const { pool, access, unrepeatable, slips, clock, isOfUser } = parts;
   fastify.addHook("onRequest", (request, reply, done) => {
     endRefusedUpgrade(reply.raw);
+    // The plugin for WebSockets logs the failure of a handler itself, and names no request.
+    if (request.headers.upgrade !== undefined) request.log = request.log.child({ upgradeOf: request.originalUrl });
     if (request.socket.remoteAddress === undefined) leaveOutUnknown(request);
     try {
       const force = (answer: FastifyReply, failure: HotspareError): void => forceFields(answer, failure, access);

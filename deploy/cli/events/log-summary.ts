@@ -34,8 +34,9 @@ import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { causeText } from "../../../proxy/status/cause-text.ts";
-import { isInnerFrame, placeInApplication } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace, placeInApplication } from "../../../shared/runtime/application-place.ts";
 import { safeText } from "../terminal/safe-text.ts";
+import { isOfApplication, isPrint, loggedText } from "./printed-text.ts";
 import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
 import { parseJson } from "../../../shared/versioned-json.ts";
 
@@ -69,13 +70,9 @@ export interface LogSummary {
 type Fields = Readonly<Record<string, unknown>>;
 type Sentence = (fields: Fields) => LogSummary | null;
 
-const INFO = 30;
 const WARN = 40;
 /** The line that a node prints beside its log if it cannot start. */
 const ERROR_LINE = /^hotspare: (?!internal error)/;
-
-/** Also a line of the log that a kill has cut off. */
-const NOT_PRINTED = /^(?:hotspare: |\{"level":|\(node:\d+\) Experimental|\(Use `node --trace)/;
 
 const LOAD_ERROR =
   /(?<=^\S+: (?:the pool cannot be served here: )?)Cannot load the application .*?(?=(?: \(HS_APP_INVALID\))?$)/;
@@ -93,6 +90,8 @@ function summaryOf(line: string, node: string): LogSummary | null {
   if (!isFields(fields))
     return ERROR_LINE.test(line) ? trouble(`${node}: ${text(line.slice("hotspare: ".length))}`) : null;
   const { event, verdict, reason, msg, level } = fields;
+  // Its fields may have any name, also those of a request's body.
+  if (isPrint(fields)) return null;
   const gap = event === "pool" ? summarizeGap(fields) : null;
   if (gap !== null) return gap;
   const change = summarizeEvent({ ...fields, type: event, verdict: { type: verdict, reason } });
@@ -100,10 +99,23 @@ function summaryOf(line: string, node: string): LogSummary | null {
   const known = SENTENCES.get(String(msg));
   if (known) return known({ ...fields, node });
   if (typeof level !== "number" || level < WARN) return null;
-  // A plugin may log an error of the application alone, as that for WebSockets does. Its text is then the message, too.
-  const place = placeInApplication(fields["err"]);
+  return isOfApplication(fields) ? summarizeWarning(fields, node) : otherTrouble(node, fields, placeInApplication);
+}
+
+/** A plugin may log an error of the application alone, as that for WebSockets does. Its text is then the message, too. */
+function otherTrouble(subject: string, fields: Fields, placeOf: (error: unknown) => string | null): LogSummary {
+  const { msg, err } = fields;
+  const place = placeOf(err);
   const why = because(fields) === `: ${text(msg)}` ? "" : because(fields);
-  return trouble(`${node}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
+  return trouble(`${subject}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
+}
+
+function summarizeWarning(fields: Fields, node: string): LogSummary {
+  const { upgradeOf, err } = fields;
+  if (because(fields) === "") return trouble(`${node} | ${loggedText(fields)}`);
+  return upgradeOf === undefined || !isFields(err)
+    ? otherTrouble(node, fields, nearestPlace)
+    : mistake(`GET ${text(upgradeOf)} failed`, { ...fields, path: upgradeOf, place: nearestPlace(err) });
 }
 
 /** A proxy may look between the two halves of a handover, or hear of a takeover later than another one. */
@@ -121,17 +133,6 @@ const NEWS_MS = 5000;
 function earlier({ event, time, atMs }: Fields): string {
   const isOld = event === "large-commit" && Number(time) - Number(atMs) > NEWS_MS;
   return isOld ? `; that was at ${formatTime(Number(atMs))}` : "";
-}
-
-/** Returns what the application or the server has printed; `null`: the line is one of Hotspare or of Node.js. */
-export function printedText(line: string): string | null {
-  const fields = line.startsWith("{") ? parseJson(line) : null;
-  if (!isFields(fields) || typeof fields["level"] !== "number")
-    return line.trim() === "" || NOT_PRINTED.test(line) ? null : text(line);
-  const { program, reqId, level, msg } = fields;
-  // Hotspare writes only warnings to the log of a request.
-  if (reqId !== undefined && level === INFO) return typeof msg === "string" ? text(msg) : null;
-  return program && !isInnerFrame(String(msg)) ? text(msg) : null;
 }
 
 /** Returns `null` if the proxy's event is not relevant, and `undefined` if this version does not know it. */

@@ -15,7 +15,8 @@ import type { Successors } from "./watch/find-successors.ts";
 import { HostWatchdog, type HostWatchdogOptions } from "./host-watchdog.ts";
 import { lastPrimary } from "./last-primary.ts";
 import { LocalNode, type NodeEnd } from "./local-node.ts";
-import { printedText, summarizeLine, type LogSummary } from "../events/log-summary.ts";
+import { summarizeLine, type LogSummary } from "../events/log-summary.ts";
+import { printedText } from "../events/printed-text.ts";
 import { ShownNews } from "./shown-news.ts";
 
 export interface LocalNodesOptions {

@@ -43,6 +43,12 @@ const MAX_RESULTS = 2000;
 /** Of a statement, in the log. */
 const MAX_LETTERS = 200;
 
+const SILENT_CAUSES: Readonly<Record<Holder, string>> = {
+  hook: "its handler has not begun. A hook or parser without `async` must call done()",
+  handler: "its handler has returned nothing. Is a `return` or reply.send(…) missing?",
+  errorHandler: "its error handler has sent nothing. It must call reply.send(…) for each error",
+};
+
 export class SlipLog {
   readonly keys = new DoubtfulKeys((found) => this.#log.warn(found, KEY_DOUBTFUL));
   readonly files = new UnnamedFiles();
@@ -145,11 +151,7 @@ export class SlipLog {
 
   /** No error, because the application may wait on purpose. */
   silent(by: Holder, request: FastifyRequest): void {
-    const cause =
-      by === "hook"
-        ? "its handler has not begun. A hook or parser without `async` must call done()"
-        : "its handler has returned nothing. Is a `return` or reply.send(…) missing?";
-    const reason = `after ${SILENT_MS / 1000} s ${cause}`;
+    const reason = `after ${SILENT_MS / 1000} s ${SILENT_CAUSES[by]}`;
     this.#log.warn({ place: placeOfRoute(request), reason, ...fieldsOf(request) }, ROUTE_SILENT);
   }
 

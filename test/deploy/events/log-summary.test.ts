@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { SLIP_FAILED, SLIP_UNUSED, SLIP_WAITED, VALUES_MISSING } from "../../../host/app/calls/slip-log.ts";
-import { printedText, summarizeLine } from "../../../deploy/cli/events/log-summary.ts";
+import { summarizeLine } from "../../../deploy/cli/events/log-summary.ts";
+import { printedText } from "../../../deploy/cli/events/printed-text.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 
 const line = (fields: object): string =>
@@ -296,10 +297,17 @@ test.each([
   [line({ program: true, msg: "    at process.tick (node:internal/process/task_queues:105:5)" }), null],
   [line({ program: true, msg: `    at async JobRun.perform (${process.cwd()}/host/app/jobs/job-run.ts:9:7)` }), null],
   [line({ msg: "the host listens" }), null],
-  [line({ reqId: "req-1", msg: "order received" }), "order received"],
+  [line({ byApplication: true, reqId: "req-1", msg: "order received" }), "order received"],
+  [line({ byApplication: true, reqId: "req-1", name: "drill" }), '{"name":"drill"}'],
+  [line({ byApplication: true, pool: "main", user: 5, msg: "login" }), 'login {"user":5}'],
   ['{"level":50,"msg":"ala', null],
 ])("the line %s of a host's log is printed as %s", (text, printed) => {
   expect(printedText(text)).toBe(printed);
+});
+
+test("what the application logs is no news of its host, whatever its fields are", () => {
+  expect(summarizeLine(line({ byApplication: true, msg: "serving", pool: "main" }), "host-b")).toBeNull();
+  expect(summarizeLine(line({ byApplication: true, level: 40, user: 6 }), "host-b")?.text).toBe('host-b | {"user":6}');
 });
 
 test("a slow first start, for which two proxies give an order, is not shown as trouble", () => {

@@ -1,11 +1,12 @@
-/** Finds a request that waits for ever, because a hook lacks its `done()`, or a handler neither returns nor sends a response. */
+/** Finds a request that waits for ever, because a hook lacks its `done()`, or a handler or error handler neither returns nor sends a response. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "../../../../shared/clock.ts";
+import { isHeld } from "../held-answer.ts";
 
 export const SILENT_MS = 5000;
 
 /** The part of the route that has the request. */
-export type Holder = "hook" | "handler";
+export type Holder = "hook" | "handler" | "errorHandler";
 
 interface Watch {
   by: Holder;
@@ -21,11 +22,11 @@ export function watchSilentRoutes(
   /** One request of each route is watched at a time, so that load costs few timers. A route that was named stays here. */
   const routes = new Set<object>();
   const watches = new WeakMap<FastifyRequest, Watch>();
-  const begin = (reply: FastifyReply, route: object): void => {
+  const begin = (reply: FastifyReply, route: object, by: Holder): void => {
     const { request, raw } = reply;
     const cancel = clock.after(SILENT_MS, () => {
-      // An upload may take long, and so may a response that has begun.
-      if (!request.raw.complete || raw.headersSent || reply.sent) return end();
+      // An upload may take long, and so may a response that has begun or that waits for the pool.
+      if (!request.raw.complete || raw.headersSent || reply.sent || isHeld(reply)) return end();
       watches.delete(request);
       found(watch.by, request);
     });
@@ -33,14 +34,20 @@ export function watchSilentRoutes(
       cancel();
       if (watches.delete(request)) routes.delete(route);
     };
-    const watch: Watch = { by: "hook", end };
+    const watch: Watch = { by, end };
     routes.add(route);
     watches.set(request, watch);
     raw.once("close", end);
   };
   fastify.addHook("onRequest", (request, reply, done) => {
     const { config } = request.routeOptions;
-    if (!routes.has(config) && request.headers.upgrade === undefined) begin(reply, config);
+    if (!routes.has(config) && request.headers.upgrade === undefined) begin(reply, config, "hook");
+    done();
+  });
+  fastify.addHook("onError", (request, reply, _error, done) => {
+    const { config } = request.routeOptions;
+    watches.get(request)?.end();
+    if (!routes.has(config) && !reply.raw.destroyed) begin(reply, config, "errorHandler");
     done();
   });
   fastify.addHook("onRoute", (route) => {

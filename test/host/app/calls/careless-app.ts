@@ -75,6 +75,9 @@ export default (async (app, { pool }) => {
         socket.send("saved");
       });
     });
+    chat.get("/mistyped-chat", { websocket: true }, async () => {
+      await pool.read("local", (db) => db.prepare("select * from tols").all());
+    });
     chat.get("/dropping-chat", { websocket: true }, (socket) => void socket.on("message", () => socket.terminate()));
     chat.get("/async-chat", { websocket: true }, (socket) => {
       socket.on("message", async (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
@@ -701,6 +704,7 @@ export default (async (app, { pool }) => {
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));
   app.post("/silent/handler", () => undefined);
+  app.post("/silent/error", { errorHandler: () => undefined }, () => Promise.reject(new Error("no such tool")));
   app.post("/silent/on-purpose", () => new Promise(() => undefined));
   app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
   app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));

@@ -6,6 +6,7 @@ import { request, type IncomingMessage } from "node:http";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { summarizeLine } from "../../../../deploy/cli/events/log-summary.ts";
 import { MAIN } from "../../../program.ts";
 import { until } from "../../../until.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
@@ -107,6 +108,25 @@ it("the log names a write that the listener of a WebSocket does not await, and n
   socket.close();
   expect(logged).toHaveLength(1);
   expect(logged[0]?.place).toContain(placeOf("/hasty-chat", "pool.write"));
+});
+
+it("the terminal names path and line of an SQL error in the handler of a WebSocket", async () => {
+  await once(new WebSocket(`${address}/mistyped-chat`), "close");
+  await until(() => logged.length > 0);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toMatch(/^GET \/mistyped-chat failed at .*: no such table: tols$/);
+  expect(shown).toContain(placeOf("/mistyped-chat", "tols"));
+});
+
+it("the log has the error for which an error handler sends nothing", async () => {
+  const client = new AbortController();
+  fetch(`${address}/silent/error`, { method: "POST", signal: client.signal }).catch(() => undefined);
+  await until(() => logged.length >= 2);
+  client.abort();
+  expect(logged).toMatchObject([
+    { path: "/silent/error", err: { message: "no such tool" } },
+    { path: "/silent/error", reason: expect.stringContaining("its error handler has sent nothing") as string },
+  ]);
 });
 
 it("the log names a hook without `done` and a handler without a response, but none that awaits something", async () => {
