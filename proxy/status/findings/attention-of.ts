@@ -5,6 +5,7 @@
 import type { ChangeEvent } from "../../core/change-events.ts";
 import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
+import { WITHOUT_SUCCESSOR } from "./pool-findings.ts";
 
 export interface Attention {
   /** Takes the status of each minute. */
@@ -20,6 +21,11 @@ const needs = (status: ProxyStatus): ReadonlyMap<string, string> =>
       .map(({ headline, detail }) => [headline, detail]),
   );
 
+const warnsOfServed = (headline: string): boolean => headline.endsWith(WITHOUT_SUCCESSOR);
+
+const hasOutage = ({ pools }: ProxyStatus): boolean =>
+  pools.some(({ state }) => state !== "serving" && state !== "exported");
+
 export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
   /** What the last status showed, and whether it was told. */
   let known: ReadonlyMap<string, boolean> = new Map();
@@ -30,8 +36,12 @@ export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
       known = new Map([...found.keys()].map((headline) => [headline, before.has(headline)]));
       for (const [headline, detail] of found)
         if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
-      for (const [headline, isTold] of before)
-        if (isTold && !known.has(headline)) publish({ type: "attention", headline, detail: "", isOver: true });
+      const ended = [...before].filter(([headline, isTold]) => isTold && !known.has(headline));
+      // A warning about a pool that is served also ends when the pool is not served at all, which is no all-clear.
+      const isWorse = (headline: string): boolean => warnsOfServed(headline) && hasOutage(status);
+      known = new Map([...known, ...ended.filter(([headline]) => isWorse(headline))]);
+      for (const [headline] of ended)
+        if (!isWorse(headline)) publish({ type: "attention", headline, detail: "", isOver: true });
     },
     glance: (status) => {
       // With many pools a status is a long task.

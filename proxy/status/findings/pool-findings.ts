@@ -261,13 +261,15 @@ export function takingOver({ pools, hosts, proxies, maintenance = null }: Judged
   return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps: [], lines }];
 }
 
+export const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
+
 /** The doctor asks the hosts themselves what each one lacks, so that it also knows when no proxy answers. */
 export function withoutSuccessor({ pools, hosts }: JudgedView, around: Around): readonly Finding[] {
   const lone = pools.filter(({ state, next, alone }) => state === "serving" && next === null && alone === null);
   if (lone.length === 0 || hosts.length < 2) return [];
   return [
     warn(
-      `${namesOf(lone)} ${lone.length === 1 ? "is" : "are"} served, but no other host could take over.`,
+      `${namesOf(lone)} ${lone.length === 1 ? "is" : "are"} ${WITHOUT_SUCCESSOR}`,
       "If the primary failed now, requests would wait until a host is back.",
       ...hostsBack(hosts, around),
       step("See what the other hosts lack.", "", `hotspare simulate --kill ${lone[0]?.primary ?? ""}`),

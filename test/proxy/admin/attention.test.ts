@@ -46,3 +46,19 @@ test("two short troubles a minute apart are not told as one that lasts", () => {
   glance(() => bad);
   expect(next(bad)).toMatchObject([{ type: "attention", isOver: false }]);
 });
+
+test("a pool without a successor gets no all-clear when it is not served at all", () => {
+  const well = statusOf(followed());
+  const lone = { ...well, pools: well.pools.map((pool) => ({ ...pool, next: null })) };
+  const down = { ...well, pools: lone.pools.map((pool) => ({ ...pool, state: "waiting" as const, primary: null })) };
+  const headline = "main is served, but no other host could take over.";
+  const ofLone = (status: typeof well) =>
+    next(status).filter((event) => "headline" in event && event.headline === headline);
+  expect([lone, lone, down, lone, well].map(ofLone)).toMatchObject([
+    [],
+    [{ isOver: false }],
+    [],
+    [],
+    [{ isOver: true }],
+  ]);
+});
