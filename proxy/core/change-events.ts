@@ -36,7 +36,14 @@ export type ChangeEvent =
       readonly forgotten?: readonly string[];
     }
   | { readonly type: "proxy"; readonly proxy: NodeId; readonly from: PeerState; readonly state: PeerState }
-  | { readonly type: "verdict"; readonly host: NodeId; readonly from: Verdict["type"]; readonly verdict: Verdict }
+  | {
+      readonly type: "verdict";
+      readonly host: NodeId;
+      readonly from: Verdict["type"];
+      readonly verdict: Verdict;
+      /** The host counts as down, and has never answered this proxy: it may only be starting. */
+      readonly isUnheard?: true;
+    }
   /** A host, or this proxy, distrusts its own clock for this reason, or (`null`) trusts it again. */
   | { readonly type: "quarantine"; readonly node: NodeId; readonly reason: string | null }
   | AddressEvent
@@ -101,9 +108,11 @@ export function decisionEvents(before: Decisions, after: Decisions): ChangeEvent
   ];
 }
 
-export function verdictEvents(before: HostHealth, { host, verdict }: HostHealth): ChangeEvent[] {
+export function verdictEvents(before: HostHealth, { host, verdict, report }: HostHealth): ChangeEvent[] {
   const from = before.verdict.type;
-  return from === verdict.type ? [] : [{ type: "verdict", host, from, verdict }];
+  if (from === verdict.type) return [];
+  const isUnheard = verdict.type === "down" && report === null && !before.wasUp;
+  return [{ type: "verdict", host, from, verdict, ...(isUnheard && { isUnheard }) }];
 }
 
 /** Compares two states. Changes that only the passing of time causes appear in the next step. */

@@ -13,5 +13,7 @@ const WORDS: Readonly<Record<string, string>> = {
   invalid: "sends answers that cannot be read",
 };
 
-export const causeText = (cause: string, host = "it"): string =>
-  Object.hasOwn(WORDS, cause) ? `${host} ${WORDS[cause]}` : cause;
+export function causeText(cause: string, host = "it"): string {
+  if (cause.startsWith("not serving: ")) return `${host} has stopped serving it`;
+  return Object.hasOwn(WORDS, cause) ? `${host} ${WORDS[cause]}` : cause;
+}

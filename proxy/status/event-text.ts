@@ -28,6 +28,7 @@ export function eventText(event: ChangeEvent): EventText {
     case "verdict": {
       const { host, from, verdict } = event;
       // A proxy that has just started has not heard of the others yet.
+      if (event.isUnheard) return told("warn", `${host} has not answered since this proxy started`, from === "unknown");
       if (verdict.type === "down")
         return told("bad", `${host} is down: ${causeText(verdict.reason)}`, from === "unknown");
       if (from === "down" && verdict.type === "up") return told("ok", `${host} answers again`);

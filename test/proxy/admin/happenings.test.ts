@@ -2,8 +2,9 @@
 import { expect, test } from "vitest";
 import { happenings } from "../../../proxy/admin/page/happenings.ts";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
+import { eventText } from "../../../proxy/status/event-text.ts";
 import { followed } from "../../pictures/screens.ts";
-import { A, B, fence, MAIN, report, type World } from "../core/world.ts";
+import { A, B, fence, MAIN, report, World } from "../core/world.ts";
 
 const eventsOf = (world: World): readonly ChangeEvent[] =>
   world.effects.flatMap((effect) => (effect.type === "event" ? [effect.event] : []));
@@ -20,6 +21,17 @@ test("the history shows a takeover with the lost and the new primary, its durati
   const texts = told(world);
   expect(texts.at(-1)).toBe("host-a is down: it refuses connections, so its process has ended");
   expect(texts[0]).toMatch(/^host-b serves main in epoch 2, \d+ ms after the first sign of trouble$/);
+});
+
+test("the history does not say that a host has ended which this proxy has never heard", () => {
+  const texts = told(new World().failed(A, "timeout").after(10).dead(A));
+  expect(texts).toContain("host-a has not answered since this proxy started");
+  expect(texts.join()).not.toContain("its process has ended");
+});
+
+test("the history says in words that a host has given its pool up", () => {
+  const event = { type: "pool", pool: MAIN, from: "serving", state: "waiting", cause: "not serving: primary" };
+  expect(eventText(event as ChangeEvent).text).toBe("main is not served: its last host has stopped serving it");
 });
 
 const decided = { type: "decided", revision: 1, offline: [], maintenance: null, exported: [], alone: [] } as const;
