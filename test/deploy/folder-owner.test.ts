@@ -1,6 +1,7 @@
 /** Commands that an administrator runs with `sudo`, in a folder of the user as whom the nodes run. */
 import { spawnSync } from "node:child_process";
 import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { describe, expect, it } from "vitest";
@@ -56,6 +57,17 @@ describe.skipIf(process.getuid?.() !== 0)("a file that root makes belongs to the
     run("support", "--to", "packed.tgz");
     expect(readdirSync(join(folder, "data"))).toEqual(["host-a"]);
     expect(lstatSync(source).uid).toBe(0);
+  });
+
+  it("but another user who restores into a folder of root is only told to name another place", () => {
+    const folder = ownFolder("restoring");
+    const closed = join(base, "of-root");
+    mkdirSync(closed, { mode: 0o755 });
+    for (const above of [tmpdir(), base]) chmodSync(above, lstatSync(above).mode | 0o011);
+    const options = { encoding: "utf8", cwd: folder, uid: USER, gid: GROUP } as const;
+    expect(spawnSync(process.execPath, [MAIN, "init", "--yes"], options).status).toBe(0);
+    const { stderr } = spawnSync(process.execPath, [MAIN, "restore", "--to", join(closed, "app.db")], options);
+    expect(stderr).toMatch(/app\.db: \S+of-root belongs to root .* runs as user 1234\. Name a place/);
   });
 
   it("also in a vault in a folder of root", () => {

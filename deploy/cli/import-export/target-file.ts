@@ -6,6 +6,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, rmSync, statSy
 import { dirname, join, resolve } from "node:path";
 import { syncFolder } from "../../../shared/live-config/durable-file.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
+import { CURE } from "../../../shared/vault/access-problem.ts";
 import { giveAll, heirIn } from "../../../shared/vault/folder-owner.ts";
 import { withoutKey } from "../../../shared/vault/keyed-place.ts";
 import { isInside, nearestExistingFolder } from "../../../shared/vault/mount.ts";
@@ -55,7 +56,9 @@ function lockBeside(target: string, folder: string): () => void {
     return lockDataFolder(folder);
   } catch (error) {
     if (!isHotspareError(error) || error.code !== "HS_DATA_UNSUITABLE") throw error;
-    throw unwritable(target, `${String(error.details["reason"])}. Name a place to which this user may write`);
+    // That cure is for the data folder of a node.
+    const [reason] = String(error.details["reason"]).replace(`${folder} does not exist, and `, "").split(CURE);
+    throw unwritable(target, `${reason}. Name a place to which this user may write`);
   }
 }
 
