@@ -41,5 +41,5 @@ export function beforeMove(facts: DoctorFacts, used: VaultId): DoctorFacts {
 
 /** Returns whether hosts have restarted with a new vault that lacks their data. Proxies that still run show that it is new. */
 export const isStartedBeforeCopy = (facts: DoctorFacts): boolean =>
-  facts.status.proxies.some(({ pendingRestart = [] }) => pendingRestart.includes("vault.id")) &&
+  facts.status.proxies.some(({ pendingRestart }) => pendingRestart.includes("vault.id")) &&
   reportedPools(facts).some(({ alarm }) => isBehind(alarm));
