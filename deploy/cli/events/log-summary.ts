@@ -49,6 +49,8 @@ export interface LogSummary {
   readonly serves?: string;
   /** The pool that the reporting host has begun to follow. */
   readonly follows?: string;
+  /** The reporting host no longer takes part in a pool. */
+  readonly isOffline?: true;
   /** The node that a proxy has found down, or has heard again. */
   readonly verdict?: string;
   /** Proxies also report it of a planned handover. */
@@ -170,6 +172,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       if (from === to) return null;
       const why = typeof reason === "string" && reason !== "" ? ` (${causeText(text(reason), "the primary")})` : "";
       const sentence = news(`${text(node)} is ${text(to)} in pool ${text(pool)}${why}`);
+      if (to === "offline") return { ...sentence, isOffline: true };
       return to === "standby" ? { ...sentence, follows: text(pool) } : sentence;
     },
     "newest fence": ({ pool, epoch, owner, slot }) => ({

@@ -179,6 +179,7 @@ export class LocalNodes {
           this.#startOthers();
         }
         if (this.#options.isWatched && (news?.follows ?? news?.serves) !== undefined) this.#renewal.ready(node);
+        if (news?.isOffline) this.#renewal.offline(node);
         if (news) this.#tell(news, node);
         else if (kind === "host" && this.#options.isWatched) this.#showPrint(line, node);
       },

@@ -51,6 +51,7 @@ const KEPT =
 export class AppRenewal {
   readonly #options: AppRenewalOptions;
   readonly #ready = new Set<WatchedHost>();
+  readonly #offline = new Set<WatchedHost>();
   /** Processes that end so that others with the new code can start. */
   readonly #leaving = new Map<WatchedHost, number>();
   #changed: string | null = null;
@@ -67,10 +68,16 @@ export class AppRenewal {
     // A host that hands its pools over becomes a standby just before it ends, and its last lines may be read afterwards.
     if (host.pid === null || this.#isLeaving(host)) return;
     this.#ready.add(host);
+    this.#offline.delete(host);
     // Not while the user waits for the hosts, because it would slow them down.
     const { hosts, serves } = this.#options;
     if (hosts.every((one) => this.#ready.has(one)) || (serves(host) && this.#leaving.has(host))) this.#prepareNext();
     if (this.#isUnfinished && !this.#isBusy && !serves(host)) void this.#finish(host);
+  }
+
+  /** The host takes no part, so nobody should wait for it to start. */
+  offline(host: WatchedHost): void {
+    if (!this.#isLeaving(host)) this.#offline.add(host);
   }
 
   /** A file is another now. */
@@ -82,7 +89,7 @@ export class AppRenewal {
   /** The next change may come before all hosts are back. */
   #prepareNext(): void {
     const { hosts, serves } = this.#options;
-    const standbys = hosts.filter((host) => !serves(host) && !this.#isLeaving(host));
+    const standbys = hosts.filter((host) => !serves(host) && !this.#isLeaving(host) && !this.#offline.has(host));
     if (!standbys.some((host) => host.isPrepared)) (hosts.length === 1 ? hosts : standbys)[0]?.prepare?.();
   }
 
@@ -113,11 +120,15 @@ export class AppRenewal {
     if (urgent.length > 0) await this.#untilOneIsReady(urgent);
     const left = hosts.filter((host) => !urgent.includes(host));
     const serving = this.#serving(left);
+    const rankOf = (host: WatchedHost): number => (this.#offline.has(host) ? -1 : Number(host.isPrepared === true));
     const others = left.filter((host) => !serving.includes(host)).toSorted((a, b) => rankOf(b) - rankOf(a));
     const renewed = others.filter((host, at) => this.#start(host, "SIGKILL", at === 0 ? 0 : OTHERS_AFTER_MS));
     if (renewed.length > 0 && serving.length > 0) {
       const cancel = this.#options.clock.after(SLOW_MS, () => this.#options.note(WAITS));
       await this.#untilOneIsReady(renewed);
+      // A host that has been offline since its start does not say so. A later one has overtaken it.
+      const [first] = renewed;
+      if (first && !this.#ready.has(first) && renewed.some((host) => this.#ready.has(host))) this.#offline.add(first);
       const canServe = await this.#canOneServe(renewed).finally(cancel);
       if (!canServe) return this.#prepareNext();
     }
@@ -187,5 +198,3 @@ export class AppRenewal {
     return this.#changed === null && hosts.some((host) => host.pid !== null);
   }
 }
-
-const rankOf = ({ isPrepared }: WatchedHost): number => Number(isPrepared === true);

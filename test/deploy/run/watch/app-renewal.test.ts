@@ -199,3 +199,27 @@ test("a process waits for the next change as soon as the new code serves, and it
   Object.assign(third, { pid: null });
   expect(renewed).toEqual(["second", "first", "third"]);
 });
+
+test("the first standby to get new code is none that is offline, although it was prepared", async () => {
+  const renewed: string[] = [];
+  const host = (id: string): WatchedHost => ({
+    pid: 1,
+    isPrepared: id === "offline",
+    renew: (_, afterMs = 0) => renewed.push(`${id} ${afterMs === 0 ? "at once" : "later"}`) > 0,
+  });
+  const hosts = [host("primary"), host("offline"), host("standby")] as const;
+  const renewal = new AppRenewal({
+    clock: systemClock,
+    hosts,
+    serves: (one) => one === hosts[0],
+    unanswered: async () => [],
+    successors: async () => "never",
+    note: () => undefined,
+  });
+  for (const one of hosts) renewal.ready(one);
+  renewal.offline(hosts[1]);
+  renewal.changed("app.ts");
+  await until(() => renewed.length === 2);
+  for (const one of hosts) Object.assign(one, { pid: null });
+  expect(renewed).toEqual(["standby at once", "offline later"]);
+});
