@@ -13,11 +13,18 @@ export const appFailure = (app: string, error: unknown): HotspareError =>
     { cause: error, ...(isMistake(error) ? {} : MAY_PASS) },
   );
 
+/** Fastify quotes the name of a plugin. For one without a name it quotes code, which may be the host's. */
+function latePlugin({ message }: Error): string {
+  const [, name] = /start in time: '([\w$./@:-]+)'/.exec(message) ?? [];
+  return name === undefined
+    ? "its function, or a plugin that it registers,"
+    : `the plugin ${name}, or one that it registers,`;
+}
+
 /** The message of a syntax error in a module names the place already. */
 function reasonWithPlace(error: unknown): string {
-  // Fastify's own text quotes the host's code.
   if (error instanceof Error && "code" in error && /PLUGIN(?:_EXEC)?_TIMEOUT$/.test(String(error.code)))
-    return "its function, or a plugin that it registers, did not end within 10 s. A plugin with a third parameter must call it, as done(), and none may await app.ready()";
+    return `${latePlugin(error)} did not end within 10 s. A plugin with a third parameter must call it, as done(), and none may await app.ready()`;
   // Hotspare throws an error of its own because of what the application does.
   const placeOf = isHotspareError(error) ? nearestPlace : placeInApplication;
   const place = error instanceof SyntaxError && error.cause !== undefined ? null : (placeOf(error) ?? libraryOf(error));

@@ -6,7 +6,7 @@ import { isHeld } from "../held-answer.ts";
 export const SILENT_MS = 5000;
 
 /** The part of the route that has the request. */
-export type Holder = "hook" | "handler" | "errorHandler";
+export type Holder = "hook" | "handler" | "reply" | "errorHandler";
 
 interface Watch {
   by: Holder;
@@ -50,9 +50,28 @@ export function watchSilentRoutes(
     if (!routes.has(config) && !reply.raw.destroyed) begin(reply, config, "errorHandler");
     done();
   });
+  /** Replies of watched requests whose handler has begun, and has sent nothing. */
+  const unsent = new WeakSet<FastifyReply>();
+  /** A handler that returns its reply, also from a promise, makes Fastify wait for that to be sent. */
+  const watchReturn = (reply: FastifyReply): void => {
+    const then = reply.then.bind(reply);
+    unsent.add(reply);
+    // oxlint-disable-next-line unicorn/no-thenable -- a reply is one already
+    reply.then = (fulfilled, rejected) => {
+      const { config } = reply.request.routeOptions;
+      if (unsent.delete(reply) && !routes.has(config) && !reply.raw.destroyed) begin(reply, config, "reply");
+      then(fulfilled, rejected);
+    };
+  };
+  fastify.addHook("onSend", (request, reply, _payload, done) => {
+    unsent.delete(reply);
+    watches.get(request)?.end();
+    done();
+  });
   fastify.addHook("onRoute", (route) => {
     const { handler } = route;
     route.handler = function (request, reply) {
+      if (watches.has(request)) watchReturn(reply);
       const result = handler.call(this, request, reply);
       const watch = watches.get(request);
       // A promise may take as long as it likes.

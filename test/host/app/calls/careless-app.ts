@@ -705,6 +705,9 @@ export default (async (app, { pool }) => {
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));
   app.post("/silent/handler", () => undefined);
   app.post("/silent/error", { errorHandler: () => undefined }, () => Promise.reject(new Error("no such tool")));
+  app.post("/silent/code", (_, reply) => reply.code(404));
+  app.post("/silent/async-code", async (_, reply) => await Promise.resolve(404).then((code) => reply.code(code)));
+  app.post("/silent/stream", async (_, reply) => await reply.send(new PassThrough()));
   app.post("/silent/on-purpose", () => new Promise(() => undefined));
   app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
   app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));

@@ -131,13 +131,15 @@ it("the log has the error for which an error handler sends nothing", async () =>
 
 it("the log names a hook without `done` and a handler without a response, but none that awaits something", async () => {
   const client = new AbortController();
-  for (const name of ["on-purpose", "hook", "handler"])
+  for (const name of ["on-purpose", "stream", "hook", "handler", "code", "async-code"])
     fetch(`${address}/silent/${name}`, { method: "POST", signal: client.signal }).catch(() => undefined);
-  await until(() => logged.length >= 2);
+  await until(() => logged.length >= 4);
   client.abort();
   expect(Object.fromEntries(logged.map(({ path, reason }) => [path, reason]))).toEqual({
     "/silent/hook": expect.stringContaining("must call done()") as string,
     "/silent/handler": expect.stringContaining("has returned nothing") as string,
+    "/silent/code": expect.stringContaining("Is .send(…) missing?") as string,
+    "/silent/async-code": expect.stringContaining("Is .send(…) missing?") as string,
   });
   for (const { path = "", place } of logged) expect(place).toContain(placeOf(path, path));
 });
