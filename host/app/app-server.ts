@@ -134,7 +134,7 @@ export class AppServer {
     if (isOfUser) {
       watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
       watchLostParts(server.fastify, (part, request) => slips.lost(part, pool.scopeOf(request)?.calls, request));
-      watchSilentRoutes(server.fastify, clock, (by, request) => {
+      watchSilentRoutes(server.fastify, { clock, isHeld }, (by, request) => {
         if (by === "errorHandler") logUnanswered(request);
         slips.silent(by, request);
       });

@@ -305,7 +305,7 @@ test.each([
   expect(printedText(text)).toBe(printed);
 });
 
-test("what the application logs is no news of its host, whatever its fields are", () => {
+test("a line of the application is no news of its host, whatever its fields are", () => {
   expect(summarizeLine(line({ byApplication: true, msg: "serving", pool: "main" }), "host-b")).toBeNull();
   expect(summarizeLine(line({ byApplication: true, level: 40, user: 6 }), "host-b")?.text).toBe('host-b | {"user":6}');
 });

@@ -1,7 +1,6 @@
 /** Finds a request that waits for ever, because a hook lacks its `done()`, or a handler or error handler neither returns nor sends a response. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "../../../../shared/clock.ts";
-import { isHeld } from "../held-answer.ts";
 
 export const SILENT_MS = 5000;
 
@@ -13,10 +12,10 @@ interface Watch {
   readonly end: Cancel;
 }
 
-/** Calls `found` at most once for each route. */
+/** Calls `found` at most once for each route. `isHeld`: whether the host itself holds a response back. */
 export function watchSilentRoutes(
   fastify: FastifyInstance,
-  clock: Clock,
+  { clock, isHeld }: { readonly clock: Clock; readonly isHeld: (reply: FastifyReply) => boolean },
   found: (by: Holder, request: FastifyRequest) => void,
 ): void {
   /** One request of each route is watched at a time, so that load costs few timers. A route that was named stays here. */
