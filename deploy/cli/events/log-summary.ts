@@ -83,7 +83,9 @@ const LOAD_ERROR =
 export function summarizeLine(line: string, node: string): LogSummary | null {
   const summary = summaryOf(line, node);
   const [loadError] = LOAD_ERROR.exec(summary?.text ?? "") ?? [];
-  return summary !== null && loadError !== undefined ? { ...summary, loadError } : summary;
+  if (summary === null || loadError === undefined) return summary;
+  // Only the first of these lines is shown, so each has the code.
+  return { ...summary, loadError, text: summary.text.replace(/(?: \(HS_APP_INVALID\))?$/, " (HS_APP_INVALID)") };
 }
 
 function summaryOf(line: string, node: string): LogSummary | null {

@@ -108,7 +108,7 @@ it("up shows an error in the code once for each save, however often hosts start 
       shown.tell(summarizeLine(line, host)!, host, (text) => void lines.push(text));
     return shown.isEndNews(host) ? [...lines, "ended"] : lines;
   };
-  const first = [`host-b: the pool cannot be served here: ${reason}`, "ended"];
+  const first = [`host-b: the pool cannot be served here: ${reason} (HS_APP_INVALID)`, "ended"];
   expect(start("host-b")).toEqual(first);
   await clock.pass(6000);
   expect([start("host-c"), start("host-b")]).toEqual([[], []]);
