@@ -93,9 +93,10 @@ function summaryOf(line: string, node: string): LogSummary | null {
   // An incomplete line, or not a log line.
   if (!isFields(fields))
     return ERROR_LINE.test(line) ? trouble(`${node}: ${text(line.slice("hotspare: ".length))}`) : null;
-  const { event, verdict, reason, msg, level } = fields;
-  // Its fields may have any name, also those of a request's body.
+  const { verdict, reason, msg, level } = fields;
+  // An application may log fields of any name, also those of a request's body. They are no event of the cluster.
   if (isPrint(fields)) return null;
+  const event = isOfApplication(fields) ? undefined : fields["event"];
   const gap = event === "pool" ? summarizeGap(fields) : null;
   if (gap !== null) return gap;
   const change = summarizeEvent({ ...fields, type: event, verdict: { type: verdict, reason } });

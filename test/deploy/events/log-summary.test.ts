@@ -308,6 +308,8 @@ test.each([
 test("a line of the application is no news of its host, whatever its fields are", () => {
   expect(summarizeLine(line({ byApplication: true, msg: "serving", pool: "main" }), "host-b")).toBeNull();
   expect(summarizeLine(line({ byApplication: true, level: 40, user: 6 }), "host-b")?.text).toBe('host-b | {"user":6}');
+  const warning = line({ byApplication: true, level: 40, event: "pool", state: "serving" });
+  expect(summarizeLine(warning, "host-b")?.text).toBe('host-b | {"event":"pool","state":"serving"}');
 });
 
 test("a slow first start, for which two proxies give an order, is not shown as trouble", () => {
