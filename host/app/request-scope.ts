@@ -48,6 +48,7 @@ export class RequestScope {
   #effects = 0;
   #mustNotRepeat = false;
   #hasReturned = false;
+  #hasAnswerWaited = false;
   #lsn: Lsn | null = null;
   #failure: HotspareError | null = null;
 
@@ -131,11 +132,19 @@ export class RequestScope {
 
   /** Call it with the result of the handler, before Fastify gets that. */
   watchHandler(result: unknown): void {
-    if (!this.calls.forgives || !(result instanceof Promise) || SAFE_METHODS.has(this.#request.method)) return;
+    if (!this.calls.forgives || !(result instanceof Promise)) return;
     result.then(
-      (value) => (this.#hasReturned = value !== undefined),
-      () => undefined,
+      (value) => (this.#hasReturned = value !== undefined && !SAFE_METHODS.has(this.#request.method)),
+      (error: unknown) => this.#reply.sent && this.#failSent(error),
     );
+  }
+
+  /** The handler has thrown after `reply.hijack()` or after its answer. Fastify would name no request, and let the client wait for ever. */
+  #failSent(error: unknown): void {
+    const reply = this.#reply;
+    reply.log = reply.log.child({}, { level: "silent" });
+    if (!this.isExplained) logFailure(this.#request, error, error);
+    if (!reply.raw.writableEnded && !this.#hasAnswerWaited && !this.answer.isSent) this.failRaw(error, true);
   }
 
   /** Whether the log needs no line for what the handler throws: it has one, or the error only follows from a takeover. */
@@ -183,6 +192,7 @@ export class RequestScope {
    * log an error that comes after it.
    */
   skipHandler(): () => void {
+    this.#hasAnswerWaited = true;
     if (this.headersOfHooks === null) Object.defineProperty(this.#reply, "sent", { value: true, configurable: true });
     return () => void Reflect.deleteProperty(this.#reply, "sent");
   }

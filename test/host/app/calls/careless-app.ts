@@ -258,6 +258,18 @@ export default (async (app, { pool }) => {
     reply.hijack();
     reply.raw.end(await pool.write(request, add("hijacked")).then(() => "written", String));
   });
+  const takings: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
+    silent: (reply) => reply.hijack(),
+    begun: (reply) => reply.hijack().raw.write("half"),
+    ended: (reply) => reply.hijack().raw.end("whole"),
+    held: (reply) => [pool.write(reply.request, add("before the hijack")), reply.hijack().raw.end("whole")],
+  };
+  for (const [name, take] of Object.entries(takings))
+    app.post(`/taken/${name}`, async (_request, reply) => {
+      take(reply);
+      await Promise.resolve();
+      throw new Error("after the hijack");
+    });
   app.post("/exit", () => process.exit(1));
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {

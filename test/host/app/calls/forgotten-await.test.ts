@@ -430,6 +430,15 @@ it("an answer that stays open ends with a failure that nobody handles, and the l
   await until(() => paths.every((path) => missing().some((line) => line.path === path)));
 });
 
+it("an error after reply.hijack() ends the answer, and the log names it once with path and line", async () => {
+  const paths = ["silent", "begun", "ended", "held"].map((name) => `/taken/${name}`);
+  expect(await Promise.all(paths.map(post))).toEqual(["500", "broken", "200", "200"]);
+  const told = (): readonly Line[] => logged.filter(({ err }) => err?.message === "after the hijack");
+  await until(() => told().length >= paths.length);
+  expect(told().map(({ path }) => path)).toEqual(expect.arrayContaining(paths));
+  expect(told().map(({ place }) => place?.startsWith(APP))).toEqual([true, true, true, true]);
+});
+
 it("values for exec make a request fail", async () => {
   expect(await post("/exec")).toBe("500");
   await until(() => logged.some(({ err }) => err?.message.includes("db.exec takes no values")));
