@@ -1,8 +1,9 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
-import { asOutage, bad, step, type Finding } from "../status/findings/finding.ts";
+import { asOutage, bad, OUTAGE, step, type Finding } from "../status/findings/finding.ts";
 import { findings } from "../status/findings/findings.ts";
 import { asSeen, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
+import { warnsOfServed } from "../status/findings/pool-findings.ts";
 import { isWork } from "../../shared/wire/work.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
@@ -35,7 +36,8 @@ export function noticesOf(
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = headline.slice(0, MAX_ABOUT);
-      return { about, headline: asSeen(headline, status), detail, steps, kind, isBad, rank, lastsMs };
+      const notice = { about, headline: asSeen(headline, status), detail, steps, kind, isBad, rank, lastsMs };
+      return warnsOfServed(headline) ? { ...notice, worsensTo: OUTAGE } : notice;
     },
   );
   return { found, isMoving: moving.length > working.length };

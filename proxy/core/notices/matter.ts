@@ -13,6 +13,8 @@ export interface Notice {
   readonly steps: readonly NoticeStep[];
   /** The same for matters that follow one another while the trouble lasts. */
   readonly kind?: string | undefined;
+  /** The kind of a worse trouble. If that ends this matter, it is no all-clear. */
+  readonly worsensTo?: string;
   /** Whether clients notice it. */
   readonly isBad: boolean;
   /** Its place among the findings of the moment: what clients notice comes first. */
@@ -122,7 +124,9 @@ export function entryOf(matter: Matter, to: string, told: number, isSeen: boolea
 export function withSuccessor(entry: NoticeEntry, matters: Matters, nowMs: number): NoticeEntry {
   if (entry.kind === "begun") return entry;
   // This proxy does not know the kind of a matter that only another one saw.
-  const follows = ({ kind }: Notice): boolean => kind !== undefined && (entry.notice ?? { kind }).kind === kind;
+  const { notice } = entry;
+  const follows = ({ kind }: Notice): boolean =>
+    kind !== undefined && (notice === null || notice.kind === kind || notice.worsensTo === kind);
   const there = [...matters.values()].filter((matter) => follows(matter.notice) && isThere(matter, nowMs));
   const next = there.find(({ goneMs }) => goneMs === null) ?? there.findLast(({ due }) => due.size > 0);
   return next === undefined ? entry : { ...entry, now: next.notice.headline };

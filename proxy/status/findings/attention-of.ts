@@ -5,7 +5,7 @@
 import type { ChangeEvent } from "../../core/change-events.ts";
 import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
-import { WITHOUT_SUCCESSOR } from "./pool-findings.ts";
+import { warnsOfServed } from "./pool-findings.ts";
 
 export interface Attention {
   /** Takes the status of each minute. */
@@ -21,8 +21,6 @@ const needs = (status: ProxyStatus): ReadonlyMap<string, string> =>
       .map(({ headline, detail }) => [headline, detail]),
   );
 
-const warnsOfServed = (headline: string): boolean => headline.endsWith(WITHOUT_SUCCESSOR);
-
 const hasOutage = ({ pools }: ProxyStatus): boolean =>
   pools.some(({ state }) => state !== "serving" && state !== "exported");
 
@@ -37,7 +35,6 @@ export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
       for (const [headline, detail] of found)
         if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
       const ended = [...before].filter(([headline, isTold]) => isTold && !known.has(headline));
-      // A warning about a pool that is served also ends when the pool is not served at all, which is no all-clear.
       const isWorse = (headline: string): boolean => warnsOfServed(headline) && hasOutage(status);
       known = new Map([...known, ...ended.filter(([headline]) => isWorse(headline))]);
       for (const [headline] of ended)

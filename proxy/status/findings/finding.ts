@@ -41,8 +41,10 @@ export const warn = (headline: string, detail: string, ...steps: readonly Step[]
   tone: "warn",
 });
 
+export const OUTAGE = "outage";
+
 /** Marks that pools are out of service. Their list and the reason may change meanwhile. */
-export const asOutage = (finding: Finding): Finding => ({ ...finding, kind: "outage" });
+export const asOutage = (finding: Finding): Finding => ({ ...finding, kind: OUTAGE });
 
 /** Marks what other events tell already. */
 export const withEvents = (finding: Finding): Finding => ({ ...finding, hasEvents: true });

@@ -261,7 +261,10 @@ export function takingOver({ pools, hosts, proxies, maintenance = null }: Judged
   return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps: [], lines }];
 }
 
-export const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
+const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
+
+/** Such a warning also ends when the pool is not served at all, which is no all-clear. */
+export const warnsOfServed = (headline: string): boolean => headline.endsWith(WITHOUT_SUCCESSOR);
 
 /** The doctor asks the hosts themselves what each one lacks, so that it also knows when no proxy answers. */
 export function withoutSuccessor({ pools, hosts }: JudgedView, around: Around): readonly Finding[] {

@@ -1,6 +1,7 @@
 /** Lasting trouble becomes an event, once, and so does its end. */
 import { expect, test } from "vitest";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
+import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { attentionOf } from "../../../proxy/status/findings/attention-of.ts";
 import { C } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
@@ -52,6 +53,8 @@ test("a pool without a successor gets no all-clear when it is not served at all"
   const lone = { ...well, pools: well.pools.map((pool) => ({ ...pool, next: null })) };
   const down = { ...well, pools: lone.pools.map((pool) => ({ ...pool, state: "waiting" as const, primary: null })) };
   const headline = "main is served, but no other host could take over.";
+  const { worsensTo } = noticesOf(lone).found.find((notice) => notice.headline === headline) ?? {};
+  expect(noticesOf(down).found.map(({ kind }) => kind ?? "none")).toContain(worsensTo);
   const ofLone = (status: typeof well) =>
     next(status).filter((event) => "headline" in event && event.headline === headline);
   expect([lone, lone, down, lone, well].map(ofLone)).toMatchObject([

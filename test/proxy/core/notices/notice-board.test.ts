@@ -147,6 +147,16 @@ describe("two proxies", () => {
     expect(noticeText([entry, { ...entry, now: "b is down." }], source).subject).toMatch(/^\[shop] Still: b is down/);
   });
 
+  it("give no all-clear for a warning that ends because its pool is down", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.found = [{ ...notice("a has no successor."), worsensTo: "outage" }];
+    site.run(200);
+    site.found = [{ ...notice("a is down."), kind: "outage" }];
+    expect(site.run(200).told.filter((text) => text.startsWith("over"))).toEqual([
+      "over: a has no successor. Now: a is down.",
+    ]);
+  });
+
   it("gather the news of pools that come back one by one, and tell the end of the outage in time", () => {
     const site = new Site("proxy-1", "proxy-2");
     site.found = Array.from({ length: 15 }, (_, at) => ({ ...notice(`pool ${at} is down.`), kind: "outage" }));
