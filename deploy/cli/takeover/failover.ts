@@ -21,6 +21,7 @@ import { Spinner } from "../terminal/spinner.ts";
 import { nextStatusFile } from "../vault-reader/next-status-file.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
 import { forceAndAwait } from "./await-serving.ts";
+import { mayStillRefuseText, refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
 
 interface FailoverOptions extends PoolOption {
   readonly to?: string;
@@ -41,8 +42,10 @@ export const failover: CommandOperation<FailoverOptions> = {
       readSlot,
     ),
   plan: async (order) => {
-    const { takeover, effects, loss } = await planFor(order);
+    const { takeover, effects: ofTakeover, loss } = await planFor(order);
     const { pool, target, serving } = takeover;
+    const refused = refusedWrites(order.snapshot, pool);
+    const effects = refused === null ? ofTakeover : [...ofTakeover, `Note that ${stillRefusedText(refused)}.`];
     return {
       question: `Order ${target} to take pool ${pool} over${loss ? `, and lose ${lossText(loss)}` : ""}?`,
       effects,
@@ -50,7 +53,7 @@ export const failover: CommandOperation<FailoverOptions> = {
       agreed: { to: target },
       dryRun: {
         text: [...effects, UNCHANGED].join("\n"),
-        result: { pool, from: serving, to: target, ...(loss && { loss }), fence: null },
+        result: { pool, from: serving, to: target, ...(loss && { loss }), fence: null, ...refusal(refused) },
       },
     };
   },
@@ -62,9 +65,11 @@ export const failover: CommandOperation<FailoverOptions> = {
     const spinner = new Spinner(context, `${target} takes pool ${pool} over`);
     try {
       const fence = await forceAndAwait(client, takeover, { cause, loss });
+      const refused = refusedWrites(order.snapshot, pool);
+      const doubt = refused === null ? "" : `; ${mayStillRefuseText(refused)}`;
       return {
-        text: `${target} serves pool ${pool} in epoch ${fence.epoch}`,
-        result: { pool, from: serving, to: target, ...(loss && { loss }), fence },
+        text: `${target} serves pool ${pool} in epoch ${fence.epoch}${doubt}`,
+        result: { pool, from: serving, to: target, ...(loss && { loss }), fence, ...refusal(refused) },
       };
     } finally {
       spinner.end();
@@ -73,6 +78,8 @@ export const failover: CommandOperation<FailoverOptions> = {
 };
 
 export const failoverCommand = operationCommand(failover);
+
+const refusal = (writesRefused: string | null) => writesRefused !== null && { writesRefused };
 
 interface Planned {
   readonly takeover: ForcedTakeover;

@@ -156,3 +156,7 @@ export function refusedWrites(snapshot: ClusterSnapshot, pool: PoolId): string |
 /** A full vault is full for every host, but another reason may be that of one host. */
 export const stillRefusedText = (refused: string): string =>
   `clients cannot write now, and probably not afterwards: ${refused}`;
+
+/** The new primary learns only from its first write whether it has the same trouble. */
+export const mayStillRefuseText = (refused: string): string =>
+  `it may still refuse writes, so run hotspare doctor. Before the move ${refused}`;

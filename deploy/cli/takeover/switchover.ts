@@ -5,7 +5,7 @@ import { mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { failureText } from "../../../shared/wire/program-report.ts";
 import { findServing, poolEntryAt } from "../cluster/cluster-client.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { handOverPool, refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
+import { handOverPool, mayStillRefuseText, refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
 import {
   causeOf,
   operationCommand,
@@ -88,12 +88,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
   run: async (order) => {
     const { pool, from, answer } = await handOver(order, { dryRun: false });
     const { successor, fence, pauseMs } = answer;
-    // The new primary learns only from its first write whether it has the same trouble.
     const refused = refusedWrites(order.snapshot, pool);
-    const writes =
-      refused === null
-        ? `writes waited for ${Math.round(pauseMs)} ms`
-        : `it may still refuse writes, so run hotspare doctor. Before the move ${refused}`;
+    const writes = refused === null ? `writes waited for ${Math.round(pauseMs)} ms` : mayStillRefuseText(refused);
     return {
       text: `${successor} serves pool ${pool} in epoch ${fence?.epoch}, after ${from}; ${writes}`,
       result: { pool, from, ...answer, ...(refused !== null && { writesRefused: refused }) },

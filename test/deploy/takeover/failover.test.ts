@@ -41,6 +41,14 @@ describe("failover", () => {
     expect(nodes.toldOf("promote")).toHaveLength(1);
   });
 
+  test("promises no cure for a primary that refuses writes because the vault is full", async () => {
+    nodes.serve("host-a", 1);
+    const writesRefused = "HS_VAULT_FULL: 7 bytes are free";
+    nodes.report("host-a", { ...nodes.reports.get("host-a")?.pools[0], writesRefused });
+    expect((await failover("--dry-run")).out).toMatch(/probably not afterwards: host-a refuses writes: HS_VAULT_FULL/);
+    expect((await failover("--yes")).out).toMatch(/in epoch 2; it may still refuse writes, .*HS_VAULT_FULL/);
+  });
+
   test("does not claim that no host serves if the primary rejects messages from here, as with another secret", async () => {
     for (const host of ["host-a", "host-c"]) nodes.follow(host, { fence: fenceOf("host-b", 1, hex(1)) });
     nodes.reports.delete("host-b");
