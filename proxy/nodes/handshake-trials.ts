@@ -7,7 +7,7 @@ import type { Clock } from "../../shared/clock.ts";
 import type { HostConfig } from "../../shared/config/settings/config.ts";
 import { deadline } from "../../shared/deadline.ts";
 import type { Sockets } from "../../shared/net/sockets.ts";
-import { isTlsFailure } from "../../shared/net/tls-failure.ts";
+import { isTlsFailure, tlsReasonOf } from "../../shared/net/tls-failure.ts";
 import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
 import { rejectedHandshake, type HostSection } from "../../shared/tls/reported-concerns.ts";
 import type { CertificateConcern } from "../../shared/wire/message-fields.ts";
@@ -88,7 +88,7 @@ function tryHandshake(
     const cancel = deadline(clock, ANSWER_MS, end);
     let answer = "";
     signal.addEventListener("abort", end, { once: true });
-    socket.on("error", (error) => isTlsFailure(error) && resolve({ type: "rejected", reason: error.message.trim() }));
+    socket.on("error", (error) => isTlsFailure(error) && resolve({ type: "rejected", reason: tlsReasonOf(error) }));
     socket.on("data", (piece: Buffer) => (answer += piece.toString()).length > MAX_LETTERS && end());
     socket.on("close", () => {
       cancel();

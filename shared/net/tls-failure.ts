@@ -6,3 +6,13 @@ const CODES =
 
 export const isTlsFailure = ({ code }: Error & { readonly code?: unknown }): boolean =>
   typeof code === "string" && CODES.test(code);
+
+/** OpenSSL puts its reason between the name of a function and a place in its source. */
+const OF_OPENSSL = /:error:[\dA-F]+:[^:]*:[^:]*:([^:]+):/;
+const NO_TLS = /^(?:wrong version number|packet length too long)$/;
+
+/** Returns why a connection to another node has failed, for people. */
+export function tlsReasonOf({ message }: Error): string {
+  const reason = OF_OPENSSL.exec(message)?.[1] ?? message.trim();
+  return NO_TLS.test(reason) ? `it answers without TLS, perhaps with an earlier configuration (${reason})` : reason;
+}

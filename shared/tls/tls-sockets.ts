@@ -7,7 +7,7 @@ import { connect } from "node:tls";
 import type { Clock } from "../clock.ts";
 import { lookupName, trackLookup, type BoundServer, type Sockets } from "../net/sockets.ts";
 import type { MessageRefused } from "../wire/transport/message-server.ts";
-import { isTlsFailure } from "../net/tls-failure.ts";
+import { isTlsFailure, tlsReasonOf } from "../net/tls-failure.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
 import { terminateTls } from "./tls-termination.ts";
 import type { Address } from "../net/address.ts";
@@ -53,7 +53,7 @@ export class TlsSockets implements Sockets {
     socket.setNoDelay(true);
     socket.on("error", (error) => {
       if (!isTlsFailure(error)) return;
-      const reason = `the certificate or TLS of ${formatAddress(address)}: ${error.message.trim()}`;
+      const reason = `the certificate or TLS of ${formatAddress(address)}: ${tlsReasonOf(error)}`;
       onRefused({ code: "HS_TLS_REFUSED", reason, from: formatAddress(address) });
     });
     return socket;

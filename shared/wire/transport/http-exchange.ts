@@ -9,7 +9,7 @@ import type { Clock } from "../../clock.ts";
 import { deadline } from "../../deadline.ts";
 import type { SignedHeaders } from "../../signature/message-signature.ts";
 import { awaitsHandshake, awaitsLookup, progressOf } from "../../net/sockets.ts";
-import { isTlsFailure } from "../../net/tls-failure.ts";
+import { isTlsFailure, tlsReasonOf } from "../../net/tls-failure.ts";
 import { connectionFailure, type ConnectionFailureKind } from "./send-failure.ts";
 import type { Address } from "../../net/address.ts";
 import { request as httpRequest } from "../../net/node-http.ts";
@@ -68,7 +68,7 @@ export function exchange(options: ExchangeRequest): Promise<HttpExchangeResult> 
       settle({ type: "failed", kind, reason, connection: request.reusedSocket ? "reused" : "new" });
     const onError = (error: Error): void =>
       isTlsFailure(error)
-        ? settle({ type: "untrusted", reason: error.message.trim() })
+        ? settle({ type: "untrusted", reason: tlsReasonOf(error) })
         : fail(connectionFailure(error), error.message);
     const onAbort = (): void => fail("aborted", "the caller cancelled the request");
     const lateText = (what: string): string => `no ${what} within ${Math.round(timeoutMs)} ms`;
