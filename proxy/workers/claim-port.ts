@@ -2,7 +2,7 @@
  * Checks that an address is free before workers share it. Sockets that share a port would silently share it with
  * another program of the same user, too.
  */
-import { requireFree, sharingSockets, systemSockets, type Sockets } from "../../shared/net/sockets.ts";
+import { reserve, sharingSockets, systemSockets, type Sockets } from "../../shared/net/sockets.ts";
 import type { Address } from "../../shared/net/address.ts";
 import { CLIENTS, PLAIN_CLIENTS } from "../relay/client/client-listener.ts";
 import { createServer } from "../../shared/net/node-http.ts";
@@ -10,7 +10,7 @@ import { createServer } from "../../shared/net/node-http.ts";
 export interface ClaimedPort {
   /** The address with the actual port, if port 0 was configured. */
   readonly address: Address;
-  /** Call it when the workers listen; until then a port that the system chose is held. */
+  /** Call it when the workers listen; until then the port is held. */
   readonly release: () => Promise<void>;
 }
 
@@ -40,8 +40,7 @@ interface Claimed {
 export async function claimPort(address: Address, { what, socket }: Claimed): Promise<ClaimedPort> {
   if (address.port !== 0) {
     // Only workers that share the port can do so by mistake.
-    if (socket === "own") await requireFree(address, what);
-    return { address, release: () => Promise.resolve() };
+    return { address, release: socket === "own" ? await reserve(address, what) : () => Promise.resolve() };
   }
   // No client knows the port yet, so this server may listen until the workers do.
   const server = createServer();

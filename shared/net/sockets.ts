@@ -5,6 +5,7 @@
  */
 import { lookup } from "node:dns";
 import { lookup as lookupOne } from "node:dns/promises";
+import { once } from "node:events";
 import { mkdir, rm } from "node:fs/promises";
 import { connect, isIP, type AddressInfo, type OnReadOpts, Server, type Socket } from "node:net";
 import { dirname } from "node:path";
@@ -132,9 +133,8 @@ export const sharingSockets: Sockets = {
 const SHARED = { reusePort: true } as const;
 
 async function listenWithQueues(server: BoundServer, address: Address, what: string): Promise<Address> {
-  // Otherwise it would share the port with another node of the same user.
-  if (address.port !== 0) await requireFree(address, what);
-  const bound = await bind(server, address, what, SHARED);
+  const release = address.port === 0 ? undefined : await reserve(address, what);
+  const bound = await bind(server, address, what, SHARED).finally(release);
   // A name may have several addresses.
   const same = { host: (server.address() as AddressInfo).address, port: bound.port };
   const branches = Array.from({ length: (server.queues ?? 1) - 1 }, () => server.branch?.() ?? []).flat();
@@ -159,6 +159,33 @@ async function bind(server: Server, address: Address, what: string, how: Partial
   });
   return { host: address.host, port: (server.address() as AddressInfo).port };
 }
+
+/**
+ * Keeps a free address for listeners that share it, which would otherwise share it with another node of the same user, too. Call
+ * the result when one listens. Linux only: the reservation is a name in its abstract namespace, and so ends with the process.
+ * @throws {HotspareError} HS_PORT_TAKEN
+ */
+export async function reserve(address: Address, what: string): Promise<() => Promise<void>> {
+  const name = new Server((socket) => socket.destroy()).unref();
+  const release = (): Promise<void> => new Promise((resolve) => void name.close(() => resolve()));
+  const path = `\0hotspare ${formatAddress(address).slice(-MAX_RESERVED_NAME)}`;
+  // A system that forbids such names only loses the protection from a start in the same moment.
+  const isTaken = await once(name.listen({ path, exclusive: true }), "listening").then(
+    () => false,
+    (cause: NodeJS.ErrnoException) => cause.code === "EADDRINUSE",
+  );
+  if (isTaken) throw portTaken(address, what, new Error("another node is about to listen there"));
+  try {
+    await requireFree(address, what);
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  return release;
+}
+
+/** The name of a Unix socket has at most 108 bytes. */
+const MAX_RESERVED_NAME = 90;
 
 /**
  * Finds out whether a server could listen there, without listening for a moment: a client that connected then would be
