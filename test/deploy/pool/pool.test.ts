@@ -81,6 +81,16 @@ test("pool list says that a pool hangs on its primary, and names no successor on
   );
 });
 
+test.each([
+  ["read-only", { writesRefused: "HS_VAULT_FULL: no room" }, {}],
+  ["failing", { workerProblem: "the program fails its writes: 20 writing requests" }, {}],
+  ["vault-unavailable", {}, { probe: { ok: false, ageMs: 9000, latencyMs: 1 } }],
+])("pool list calls a pool whose primary takes no writes %s", async (state, ofPool, ofHost) => {
+  const pools = nodes.reports.get("host-a")?.pools.map((entry) => ({ ...entry, ...ofPool })) ?? [];
+  nodes.report("host-a", {}, { pools, ...ofHost });
+  expect((await pool("list")).out.split("\n")[1]).toMatch(new RegExp(` ${state} +host-a .*\\(host-a: .*writes?`));
+});
+
 test("pool move asks the primary of that pool to hand it over", async () => {
   expect((await pool("move", "search", "--to", "host-c", "--reason", "full")).out).toContain(
     "host-c serves pool search",
