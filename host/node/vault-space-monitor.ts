@@ -50,13 +50,20 @@ export class VaultSpaceMonitor {
   }
 
   #apply({ freeBytes, freeInodes }: Space): void {
-    const isLow = freeBytes < MIN_FREE.freeBytes || freeInodes < MIN_FREE.freeInodes;
+    const refusal = refusalAt({ freeBytes, freeInodes });
+    const isLow = refusal !== null;
     if (isLow === this.#isLow) return;
     this.#isLow = isLow;
-    // The reason stands until there is room, so it names no present amount.
-    const reason = `fewer than ${MIN_FREE.freeBytes / 2 ** 20} MiB or ${MIN_FREE.freeInodes} files are free, and these stay reserved`;
-    this.#options.refuseWrites(isLow ? new HotspareError("HS_VAULT_FULL", { reason }) : null);
+    this.#options.refuseWrites(refusal);
     if (isLow) this.#options.log.error({ freeBytes, freeInodes }, "the vault is nearly full: writes are refused");
     else this.#options.log.info({ freeBytes, freeInodes }, "the vault has room again");
   }
+}
+
+/** Returns why hosts refuse writes with so little space; `null`: they accept them. */
+export function refusalAt({ freeBytes, freeInodes }: Space): HotspareError | null {
+  if (freeBytes >= MIN_FREE.freeBytes && freeInodes >= MIN_FREE.freeInodes) return null;
+  // The reason stands until there is room, so it names no present amount.
+  const reason = `fewer than ${MIN_FREE.freeBytes / 2 ** 20} MiB or ${MIN_FREE.freeInodes} files are free, and these stay reserved`;
+  return new HotspareError("HS_VAULT_FULL", { reason });
 }

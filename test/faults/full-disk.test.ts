@@ -43,6 +43,8 @@ describeWith(["tmpfs"], "a vault without room", () => {
       await untilRefused(cluster);
       await until(async () => (await cluster.nodes.status()).pools[0]?.state === "read-only");
       await expect(cluster.nodes.command("status")).rejects.toThrow(/ended with 69: .*refuses writes: HS_VAULT_FULL/s);
+      await expect(cluster.nodes.command("vault", "check")).rejects.toThrow(/stay reserved.*HS_VAULT_FULL/s);
+      expect(await cluster.nodes.command("pool", "list")).toContain(" read-only ");
       const primary = await cluster.nodes.served();
       await cluster.nodes.signal(primary, "SIGKILL");
       await cluster.servedByOther(primary);

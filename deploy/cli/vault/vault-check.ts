@@ -1,5 +1,6 @@
 /** `hotspare vault check`: checks whether this machine can use the vault, and shows the consequences of the type of share. */
 import type { Command } from "commander";
+import { refusalAt } from "../../../host/node/vault-space-monitor.ts";
 import type { Config, PoolConfig } from "../../../shared/config/settings/config.ts";
 import { isFolder, placeLabel } from "../../../shared/vault/vault-place.ts";
 import { isLinearizable, isNetwork, type FileSystem } from "../../../shared/vault/mount.ts";
@@ -42,6 +43,8 @@ export function registerVaultCheck(group: Command, context: CommandContext): voi
 async function run(config: Config, options: CheckOptions, context: CommandContext): Promise<void> {
   const checked = await withVault(config, { ...options, clock: context.clock }, (open) => check(config, open, context));
   context.print(options.json ? JSON.stringify(checked) : textOf(checked));
+  const refusal = refusalAt(checked.space);
+  if (refusal !== null) throw refusal;
 }
 
 async function check(config: Config, open: OpenVault, context: CommandContext): Promise<Checked> {
@@ -86,11 +89,12 @@ function textOf({ directory, cluster, vaultId, mount, reads, space, times, remar
   const { publishMs, steps, tries } = times;
   const each = steps && `: contents ${steps.contentsMs}, link ${steps.linkMs}, folder ${steps.folderMs}`;
   const inodes = Number.isFinite(space.freeInodes) ? `, ${space.freeInodes} inodes` : "";
+  const writable = refusalAt(space) === null ? "yes" : "not for clients, because it is full";
   return plainTable(
     ["vault", placeLabel(directory)],
     [
       ["identity", `cluster ${cluster}, id ${vaultId}: as configured`],
-      ["writable", "yes; of several attempts to create one name, exactly one succeeded"],
+      ["writable", `${writable}; of several attempts to create one name, exactly one succeeded`],
       ["mount", mountText(mount)],
       ...Object.entries(reads).map(([pool, mode]) => ["reads", `${mode} for pool ${pool}`]),
       ["free", `${formatBytes(space.freeBytes)}${inodes}`],
