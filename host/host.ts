@@ -51,6 +51,7 @@ import { TempFileSweeper } from "./node/temp-file-sweeper.ts";
 import { UnconfiguredPoolWatch } from "./node/unconfigured-pool-watch.ts";
 import type { Address } from "../shared/net/address.ts";
 import { requireOwnVault } from "../shared/formats/vault-home.ts";
+import type { PoolReport } from "../shared/wire/reports.ts";
 
 export interface HostOptions {
   readonly config: Config;
@@ -80,6 +81,8 @@ export interface RunningHost {
   announce(): void;
   /** Pools that run on the main thread now. */
   readonly pools: readonly Replica[];
+  /** Returns the reports of all pools, also of those in other threads. */
+  reports(): readonly PoolReport[];
   /** Uses another configuration from now on. Settings that need a restart must be unchanged. */
   configure(status: ConfigStatus): void;
   /** Hands over the pools that it serves, lets requests finish for a bounded time, and closes everything. Idempotent. */
@@ -184,6 +187,7 @@ class HostStart {
       get pools() {
         return main.replicas;
       },
+      reports: () => scheduler.reports(this.#options.clock.monotonicMs()),
       configure: (status) => this.#configure(status, control),
       stop: () => closeAll(this.#closers),
     };

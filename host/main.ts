@@ -12,6 +12,8 @@ import { nextStopSignal } from "../shared/runtime/stop-signal.ts";
 import { SystemdNotifier } from "../shared/runtime/systemd-notify.ts";
 import { growV8YoungGeneration } from "../shared/runtime/v8-heap.ts";
 import { systemClock } from "../shared/system-clock.ts";
+import { brokenProgram } from "../shared/wire/program-report.ts";
+import type { PoolReport } from "../shared/wire/reports.ts";
 import { startHostProcess } from "./host-process.ts";
 
 /**
@@ -22,8 +24,7 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   guardPrints(log);
   const { host, stop, reload } = await startHostProcess({ config, id, log });
   growV8YoungGeneration();
-  const status = (): string =>
-    host.pools.map((pool) => `${pool.id}: ${pool.report(systemClock.monotonicMs()).role}`).join(", ");
+  const status = (): string => host.reports().map(roleText).join(", ");
   const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
   const stopSignal = nextStopSignal();
   host.announce();
@@ -35,4 +36,9 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   await Promise.all([manager.stopping(), stop()]);
   log.info({}, "the host has stopped");
   process.exit(0);
+}
+
+function roleText(report: PoolReport): string {
+  const takesNoWrites = report.serving && (report.writesRefused ?? brokenProgram(report)) !== null;
+  return `${report.pool}: ${report.role}${takesNoWrites ? " (writes fail)" : ""}`;
 }

@@ -23,6 +23,8 @@ export interface SystemdNotifierOptions {
 
 /** How often the status line is sent without a watchdog. */
 const STATUS_MS = 10_000;
+/** The state of a node changes in its first seconds, and people look at it just then. */
+const EARLY = { looks: 15, everyMs: 1000 };
 const MICROS_PER_MS = 1000;
 /** Time limit of each message, because a stopping node still has to hand over its pools. */
 const TIMEOUT_MS = 5000;
@@ -30,6 +32,7 @@ const TIMEOUT_MS = 5000;
 export class SystemdNotifier {
   readonly #options: SystemdNotifierOptions;
   #timer: Cancel = () => undefined;
+  #earlyTimer: Cancel = () => undefined;
   #sending: Promise<void> = Promise.resolve();
   #isSending = false;
   #failed = false;
@@ -41,8 +44,7 @@ export class SystemdNotifier {
   /** Reports that the node serves or follows. From now on it feeds the watchdog while this thread's timers run. */
   ready(): void {
     if (!this.#isEnabled) return;
-    this.#send("READY=1", this.#status);
-    this.#scheduleWatchdog();
+    this.#begin("READY=1");
   }
 
   /**
@@ -53,8 +55,7 @@ export class SystemdNotifier {
     if (!this.#isEnabled) return true;
     // The former process has fed the watchdog for the last time.
     const isFed = this.#watchdogMs === null ? [] : ["WATCHDOG=1"];
-    this.#send("READY=1", `MAINPID=${this.#options.pid}`, ...isFed, this.#status);
-    this.#scheduleWatchdog();
+    this.#begin("READY=1", `MAINPID=${this.#options.pid}`, ...isFed);
     await this.#sending;
     return !this.#failed;
   }
@@ -62,13 +63,14 @@ export class SystemdNotifier {
   /** Says no more, because another process has become the service's main process. */
   silence(): Promise<void> {
     this.#timer();
+    this.#earlyTimer();
     return this.#sending;
   }
 
   /** Resolves when the message was sent or has failed. */
   stopping(): Promise<void> {
     if (!this.#isEnabled) return Promise.resolve();
-    this.#timer();
+    void this.silence();
     this.#send("STOPPING=1", "STATUS=stopping");
     return this.#sending;
   }
@@ -86,6 +88,22 @@ export class SystemdNotifier {
     const { env, pid } = this.#options;
     const ms = Number(env["WATCHDOG_USEC"]) / MICROS_PER_MS;
     return ms > 0 && (env["WATCHDOG_PID"] ?? String(pid)) === String(pid) ? ms : null;
+  }
+
+  #begin(...words: readonly string[]): void {
+    const status = this.#status;
+    this.#send(...words, status);
+    this.#scheduleWatchdog();
+    this.#lookEarly(status, EARLY.looks);
+  }
+
+  #lookEarly(sent: string, looks: number): void {
+    this.#earlyTimer = this.#options.clock.after(EARLY.everyMs, () => {
+      const status = this.#isSending ? sent : this.#status;
+      // The watchdog's own message is left out while this one is sent.
+      if (status !== sent) this.#send(...(this.#watchdogMs === null ? [] : ["WATCHDOG=1"]), status);
+      if (looks > 1) this.#lookEarly(status, looks - 1);
+    });
   }
 
   #scheduleWatchdog(): void {

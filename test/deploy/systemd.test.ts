@@ -53,6 +53,17 @@ describe.skipIf(!has("systemd-notify") || !has("python3"))("a node under systemd
       expect(nodes.log(id)).not.toContain("cannot notify systemd");
     },
   );
+
+  it("a host names its role in each pool, also if they run in threads", async () => {
+    const { socket, heard } = await listen();
+    const environment = () => ({ NOTIFY_SOCKET: socket, WATCHDOG_USEC: "1000000" });
+    const extra = "pools: [{ id: one }, { id: two, routes: [{ path: /two }] }]\n";
+    const nodes = await Nodes.make({ hosts: 1, extra, placement: { ...ON_LOOPBACK, environment } });
+    onTestFinished(() => nodes.end());
+    nodes.start("host-a");
+    await until(() => heard.some((line) => line.includes("one: primary") && line.includes("two: primary")));
+    expect(nodes.log("host-a")).not.toContain("cannot notify systemd");
+  });
 });
 
 it.skipIf(!has("systemd-notify") || !has("python3"))(

@@ -11,14 +11,19 @@ const folder = temporaryFolder();
 const said = join(folder, "said");
 
 /** Creates a `systemd-notify` that records its arguments with its pid, and then runs `end`. */
-function managerWith(end: string, warnings: object[], clock: HandClock): SystemdNotifier {
+function managerWith(
+  end: string,
+  warnings: object[],
+  clock: HandClock,
+  status = () => "main: primary",
+): SystemdNotifier {
   const program = join(folder, "systemd-notify");
   writeFileSync(said, "");
   writeFileSync(program, `#!/bin/sh\necho "$$ $*" >> ${said}\n${end}\n`);
   chmodSync(program, 0o755);
   const env = { NOTIFY_SOCKET: "/nowhere", WATCHDOG_USEC: "4000000", PATH: `${folder}:${process.env["PATH"]}` };
   const log = { ...silentLog, warn: (fields: object) => void warnings.push(fields) };
-  return new SystemdNotifier({ env, pid: process.pid, clock, log, status: () => "main: primary" });
+  return new SystemdNotifier({ env, pid: process.pid, clock, log, status });
 }
 
 const words = (): readonly string[] => readFileSync(said, "utf8").trim().split("\n").filter(Boolean);
@@ -54,4 +59,15 @@ test("a service manager that accepts no message delays no stop, and later gets t
   await stopping;
   expect(words()[2]).toContain("STOPPING=1");
   expect(warnings).toHaveLength(1);
+});
+
+test("a node that has just started tells a new state before the next watchdog message", async () => {
+  const clock = new HandClock();
+  let state = "main: waiting";
+  const manager = managerWith("", [], clock, () => state);
+  expect(await manager.readyInPlace()).toBe(true);
+  state = "main: serving";
+  await clock.pass(1000);
+  await manager.silence();
+  expect(words().map((line) => /STATUS=(.*)/.exec(line)?.[1])).toEqual(["main: waiting", "main: serving"]);
 });
