@@ -14,5 +14,5 @@ export function releaseName(version: string, isSecond: boolean | null): string {
 export const releaseOf = ({ version, formats }: Pick<HostReport, "version" | "formats">): string =>
   releaseName(version, formats !== undefined && formats.records.max > 1);
 
-/** Returns whether a proxy with this program replaces a host that runs a long schema entry, after `takeover.timeout`. */
-export const replacesBusyHosts = (version: string | null): boolean => version === "0.1.0";
+/** Such a proxy replaces a host that runs a long schema entry after `takeover.timeout`, and such a primary hands over before their trial. */
+export const ignoresEntries = (version: string | null): boolean => version === "0.1.0";

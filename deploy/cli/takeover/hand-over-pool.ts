@@ -1,15 +1,19 @@
 /** Asks the primary of a pool to hand it over, and waits until clients get answers from the next one. */
 import { HOOKS_MS } from "../../../host/operations/handover.ts";
 import { sleep } from "../../../shared/clock.ts";
+import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
-import { isOpening } from "../../../shared/wire/eligibility.ts";
+import { isOpening, mayRunUntried } from "../../../shared/wire/eligibility.ts";
+import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { awaitProgram } from "./await-program.ts";
 import { giveBack } from "./give-back.ts";
+import { cutEntries } from "./late-entries.ts";
 import {
   findServing,
+  poolEntryAt,
   poolEntryIn,
   servingHost,
   type ClusterClient,
@@ -82,6 +86,13 @@ export async function moveToNext(
   const timeoutMs = HOOKS_MS + link.config.takeover.timeoutMs + REST_MS;
   const { clock } = link;
   if (!dryRun) await awaitStart(link, snapshot, { pool, to, from: host.id });
+  const isAnyUntried = snapshot.hosts.some(
+    ({ host: { id } }) => poolEntryAt(snapshot, id, pool)?.untried !== undefined,
+  );
+  if (!dryRun && isAnyUntried && ignoresEntries(report.version)) {
+    const successor = to ?? (await link.send("handover", node, { ...body, dryRun: true }, timeoutMs)).successor;
+    requireTried(snapshot, { pool, to }, successor);
+  }
   const beganMs = clock.monotonicMs();
   try {
     return { from: host.id, answer: await link.send("handover", node, body, timeoutMs) };
@@ -93,6 +104,20 @@ export async function moveToNext(
     const pauseMs = clock.monotonicMs() - beganMs;
     return { from: host.id, answer: { successor: fence.owner, fence, pauseMs, phases: {}, hosts: [] } };
   }
+}
+
+/**
+ * A primary of 0.1.0 does not know that a host may fail at its new schema entries, so the command refuses in its place.
+ * @throws {HotspareError} HS_HANDOVER_REFUSED
+ */
+export function requireTried(
+  snapshot: ClusterSnapshot,
+  { pool, to }: { readonly pool: PoolId; readonly to: string | null },
+  successor: string,
+): void {
+  const untried = poolEntryAt(snapshot, successor, pool)?.untried;
+  if (untried !== undefined && !(to === successor && mayRunUntried(untried)))
+    throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
 }
 
 /** Waits while the next host is starting; without a name, while no other host has opened the pool. */
@@ -133,17 +158,20 @@ async function awaitWork(link: ClusterClient, pool: PoolId, epoch: number): Prom
     if (fence === null && enteringIn(snapshot, pool) !== null) workedMs = clock.monotonicMs();
     else if (workedMs === null) return { fence, change: null };
     else if (fence !== null || clock.monotonicMs() - workedMs > config.takeover.timeoutMs)
-      return { fence, change: changeText(snapshot, pool, fence) };
+      return { fence, change: changeText(snapshot, pool, fence, config) };
   }
 }
 
-function changeText({ hosts }: ClusterSnapshot, pool: PoolId, fence: FenceMessage | null): string {
+function changeText(snapshot: ClusterSnapshot, pool: PoolId, fence: FenceMessage | null, config: Config): string {
+  const { hosts } = snapshot;
   const problems = hosts.flatMap(({ host: { id }, report }) => {
     const problem = report === null ? "it does not answer" : poolEntryIn(report, pool)?.schemaProblem;
     return problem === undefined || id === fence?.owner ? [] : [`${id}: ${problem}`];
   });
   const now = fence === null ? "No host serves it: run hotspare doctor" : `${fence.owner} serves it now`;
-  return `it was released, but not taken over as planned${problems.length === 0 ? "" : `: ${problems.join("; ")}`}. ${now}`;
+  const cut = hosts.flatMap(({ host: { id } }) => cutEntries(config, snapshot, id, pool) ?? []).slice(0, 1);
+  const cause = problems.length === 0 ? "" : `: ${problems.join("; ")}`;
+  return [`it was released, but not taken over as planned${cause}`, now, ...cut].join(". ");
 }
 
 /** Returns why the primary refuses all writes, so that nobody can promise a short pause; `null`: it accepts them, or no host serves. */

@@ -1,7 +1,10 @@
-/** Finds takeovers whose schema entries take longer than requests wait. Pure. */
+/** Finds takeovers whose schema entries take longer than requests or old proxies wait. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { spanText } from "../../../shared/runtime/output/time-text.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
+import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 
 /** Returns a sentence for people; `null`: requests would wait long enough. @param entry what that host reports of a pool */
 export function lateEntries(
@@ -12,4 +15,17 @@ export function lateEntries(
   const waitMs = pools.find(({ id }) => id === entry?.pool)?.park.waitMs;
   if (entry?.entriesMs === undefined || waitMs === undefined || entry.entriesMs <= waitMs) return null;
   return `${host} needs about ${spanText(entry.entriesMs)} for new schema entries when it takes pool ${entry.pool} over, and requests fail after park.wait (${spanText(waitMs)})`;
+}
+
+/** Returns a sentence for people; `null`: the entries are short, or no old host suggests that there are old proxies. */
+export function cutEntries(
+  { takeover }: Pick<Config, "takeover">,
+  snapshot: ClusterSnapshot,
+  host: string,
+  pool: PoolId,
+): string | null {
+  const entriesMs = poolEntryAt(snapshot, host, pool)?.entriesMs ?? 0;
+  const isMixed = snapshot.hosts.some(({ report }) => ignoresEntries(report?.version ?? null));
+  if (!isMixed || entriesMs <= takeover.timeoutMs) return null;
+  return `Proxies of 0.1.0 replace ${host} after ${spanText(takeover.timeoutMs)}, before its schema entries end: upgrade them first, as hotspare upgrade check says`;
 }

@@ -1,11 +1,10 @@
 /** `hotspare switchover` and `hotspare pool move`: the primary hands its pool over to another host, without a failure. */
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
-import { mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { failureText } from "../../../shared/wire/program-report.ts";
 import { findServing, poolEntryAt } from "../cluster/cluster-client.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { handOverPool, mayStillRefuseText, refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
+import { handOverPool, mayStillRefuseText, refusedWrites, requireTried, stillRefusedText } from "./hand-over-pool.ts";
 import {
   causeOf,
   operationCommand,
@@ -20,7 +19,7 @@ import type { PoolOption } from "../terminal/command.ts";
 import { lagText } from "../terminal/lag-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { lateEntries } from "./late-entries.ts";
+import { cutEntries, lateEntries } from "./late-entries.ts";
 import { programForecast } from "./forecast.ts";
 
 interface SwitchoverOptions extends PoolOption {
@@ -44,11 +43,11 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const { entriesMs = 0, untried } = entry ?? {};
     const late = lateEntries(config, successor, entry);
     const risk = untried && `${successor} may fail at its new schema entries, because ${untried}`;
-    const doubts = [late, risk, entry?.shortage && `On ${successor} ${entry.shortage}`].flatMap((text) =>
+    const cut = cutEntries(config, order.snapshot, successor, pool);
+    const doubts = [late, cut, risk, entry?.shortage && `On ${successor} ${entry.shortage}`].flatMap((text) =>
       text ? `${text}. ` : [],
     );
-    if (untried !== undefined && !(order.options.to === successor && mayRunUntried(untried)))
-      throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
+    requireTried(order.snapshot, { pool, to: order.options.to ?? null }, successor);
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
     const refused = refusedWrites(order.snapshot, pool);
     const pause = refused === null ? `writes would wait for about ${pauseMs} ms` : stillRefusedText(refused);

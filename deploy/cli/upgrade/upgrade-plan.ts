@@ -7,7 +7,7 @@ import { ENTRY_FAILED, STARTING } from "../../../shared/wire/eligibility.ts";
 import { rangeOf, type FormatRange } from "../../../shared/formats/journal/record-versions.ts";
 import { commonVersion, rangeText, type ProtocolRange } from "../../../shared/wire/transport/protocol-range.ts";
 import { adviceForMissingNode } from "../../../host/operations/format-upgrade.ts";
-import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
+import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import type { PoolRow } from "../cluster/pool-row.ts";
@@ -129,7 +129,7 @@ function updateSteps(nodes: readonly NodeVersions[], own: OwnVersions): readonly
   );
   const stopped = new Set(old.filter(({ pools }) => pools.some(isTooOldFor)).map(({ id }) => id));
   const hasEntries = nodes.some(({ pools }) => pools.some(mayTakeLong));
-  const urgent = new Set(old.filter(({ program }) => hasEntries && replacesBusyHosts(program)).map(({ id }) => id));
+  const urgent = new Set(old.filter(({ program }) => hasEntries && ignoresEntries(program)).map(({ id }) => id));
   const rank = ({ node, kind, serves }: (typeof steps)[number]): number =>
     kind === "proxy" ? (urgent.has(node) ? -1 : 3) : serves.length > 0 ? 2 : stopped.has(node) ? 0 : 1;
   return steps.toSorted((one, other) => rank(one) - rank(other));

@@ -6,7 +6,7 @@ import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.
 import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { hostsBack, isOffline } from "./silent-findings.ts";
 import { FAILS_WRITES, HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
-import { replacesBusyHosts } from "../../../shared/wire/release-name.ts";
+import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { isBehind } from "../../../shared/wire/stranded.ts";
 import { isSealedByCopy } from "../../../shared/formats/revisions/pool-decisions.ts";
 
@@ -249,7 +249,7 @@ export const onlyAtText = ({ onlyAt = [] }: PoolStatus): string | null =>
 export function takingOver({ pools, hosts, proxies, maintenance = null }: JudgedView): readonly Finding[] {
   const moving = pools.filter((pool) => pool.state === "taking-over" && !isInVain(pool, hosts));
   if (moving.length === 0) return [];
-  const impatient = proxies.filter(({ version = null }) => replacesBusyHosts(version)).map(({ id }) => id);
+  const impatient = proxies.filter(({ version = null }) => ignoresEntries(version)).map(({ id }) => id);
   const advice =
     impatient.length > 0 && maintenance === null
       ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`

@@ -38,6 +38,20 @@ test("switchover --dry-run counts the schema entries of the next host, of which 
   expect((await switchover("--dry-run")).err).toContain("host-b: it still tries schema entry long");
 });
 
+test.each([[["--to", "host-b"]], [[]]])(
+  "switchover %j refuses what its dry run refuses, before an older primary steps down",
+  async (args) => {
+    nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], untried: "it still tries schema entry long" });
+    expect((await switchover(...args)).err).toContain("host-b: it still tries schema entry long");
+    expect(nodes.toldOf("handover").filter(({ body }) => !body.dryRun)).toEqual([]);
+  },
+);
+
+test("switchover --dry-run names the old proxies that would not wait for a long entry", async () => {
+  nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], entriesMs: 2_000_000 });
+  expect((await switchover("--dry-run")).out).toContain("Proxies of 0.1.0 replace host-b after 30 min");
+});
+
 test("switchover --dry-run says that requests fail if the entries take longer than they wait", async () => {
   nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], entriesMs: 180_000 });
   expect((await switchover("--dry-run")).out).toMatch(/host-b needs about 3 min .* requests fail after park.wait/);
