@@ -86,7 +86,7 @@ function withDisks(status: ClusterStatus, disks: readonly DiskFacts[]): ClusterS
       host.health !== "up"
         ? disks.flatMap((disk) => (disk.host === host.id && !disk.isOfMember ? (disk.denied ?? []) : []))
         : [];
-    const texts = [...denied, ...full.filter((disk) => disk.host === host.id).map(textOf)];
+    const texts = [...full.filter((disk) => disk.host === host.id).map(textOf), ...denied];
     return texts.length === 0 ? host : { ...host, alarms: [...texts, ...host.alarms] };
   });
   return { ...status, hosts };

@@ -975,6 +975,14 @@ test.each([
   expect(found(installed).find(({ subject }) => subject === "data folders")?.mend).toMatch(cure);
 });
 
+test("the doctor promises no chown while a file of root fills the disk", () => {
+  const denied = "/a/dump belongs to root. To do: chown -R 850 /a";
+  const disks = [{ host: "host-b", folder: "/a", freeBytes: 0, denied }];
+  const lines = found({ ...withStandby({ report: null }), disks });
+  expect(lines.map(({ subject }) => subject)).toContain("space");
+  expect(lines.map(({ subject }) => subject)).not.toContain("data folders");
+});
+
 test("the doctor does not blame the disk of a host whose main thread stands still", () => {
   const { vault } = vaultIs({
     hints: [seen.hints[0]!, { host: "host-b", moves: false, isPresent: true, lateMs: null }],

@@ -13,11 +13,12 @@ export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
   disks.filter(({ freeBytes }) => freeBytes < MIN_BYTES);
 
 export const diskFindings = ({ config, disks, hosts, members }: DoctorFacts): readonly FindingLine[] => [
-  ...disks.flatMap(({ host, folder, denied, pool, isOfMember }) => {
+  ...disks.flatMap(({ host, folder, freeBytes, denied, pool, isOfMember }) => {
     if (isOfMember) return deniedToMember(host, denied, members);
     // Access lists, of which this command knows nothing, may give a host that works well more rights.
     if (denied === null || hosts.some((one) => one.host.id === host && isWell(one, pool))) return [];
-
+    // The file of another user may be the one that fills the disk, and a new owner makes no room.
+    if (freeBytes < MIN_BYTES) return [];
     const [reason = "", command = ""] = denied.split(CURE);
     const mend =
       config.file === INSTALLED && !OF_UNIT.test(folder)
