@@ -3,35 +3,20 @@
  * change of role they run in the background, so that serving never waits for them. Short intermediate roles, such as
  * taking over, are not reported.
  */
-import { dirname } from "node:path";
-import type { Clock } from "../../shared/clock.ts";
-import { deadline } from "../../shared/deadline.ts";
-import type { Config, HookConfig } from "../../shared/config/settings/config.ts";
 import type { HookMoment } from "../../shared/config/settings/hook-settings.ts";
 import type { NodeId } from "../../shared/ids.ts";
-import type { Log } from "../../shared/log.ts";
-import type { Random } from "../../shared/random.ts";
+import { failureText } from "../../shared/runtime/commands/run-command.ts";
 import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
 import { roleOf } from "../core/replica/step.ts";
 import type { Replica } from "../replica/replica.ts";
-import { secretVariables } from "./secret-variables.ts";
-import { failureText } from "../../shared/runtime/commands/run-command.ts";
-import type { CallHook } from "./hook-call.ts";
+import { HookCalls, type HookCallsOptions } from "./hook-calls.ts";
 import type { HookEvent } from "./hook-event.ts";
-import { HookQueue, type HookQueueOptions } from "./hook-queue.ts";
 
-export interface RoleHooksOptions {
+export interface RoleHooksOptions extends HookCallsOptions {
   readonly self: NodeId;
-  readonly config: Pick<Config, "file" | "cluster" | "secret" | "hooks">;
-  /** Whether no hook is called now, because the cluster is a copy: they would act on what belongs to the original. */
-  readonly rests: () => boolean;
   readonly pool: Pick<Replica, "id" | "on" | "state" | "receiptDraft" | "read">;
   /** Whether this host has been without the vault for so long that another one may serve. It would not learn that. */
   readonly isCutOff: () => boolean;
-  readonly call: CallHook;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Log;
 }
 
 /** The planned handover, and how long hooks may delay it. */
@@ -44,16 +29,11 @@ export interface HandoverIntent {
 
 type NotifiedRole = Exclude<HookMoment, "before-handover">;
 
-/** Maximum time that a stopping host waits for running hooks; then it kills them. */
-const STOP_MS = 5000;
 const LOOK_MS = 1000;
 
 export class RoleHooks {
   readonly #options: RoleHooksOptions;
-  readonly #hooks: readonly HookConfig[];
-  readonly #unsetEnv: readonly string[];
-  readonly #queues: readonly { readonly hook: HookConfig; readonly queue: HookQueue }[];
-  readonly #abort = new AbortController();
+  readonly #calls: HookCalls;
   #lastNotified: NotifiedRole | null = null;
   #order: { readonly cause: string; readonly by: string } | null = null;
   #unlisten: (() => void) | null = null;
@@ -62,11 +42,8 @@ export class RoleHooks {
   #isInDoubt = false;
 
   constructor(options: RoleHooksOptions) {
-    const { config, pool } = options;
     this.#options = options;
-    this.#hooks = config.hooks.filter(({ pools }) => pools === null || pools.includes(pool.id));
-    this.#unsetEnv = secretVariables(config);
-    this.#queues = this.#hooks.map((hook) => ({ hook, queue: this.#newQueue(hook) }));
+    this.#calls = new HookCalls(options.pool.id, options);
   }
 
   /** Begins to report roles. Call it after the pool has started: its first role is reported like a change. */
@@ -74,7 +51,7 @@ export class RoleHooks {
     this.#unlisten = this.#options.pool.on("role", () => this.#onRole());
     this.#onRole("the host starts");
     const { clock } = this.#options;
-    if (this.#hooks.length > 0)
+    if (!this.#calls.isEmpty)
       this.#watch = new RepeatingTask({ clock, gapMs: LOOK_MS, work: (signal) => this.#look(signal) });
   }
 
@@ -84,15 +61,12 @@ export class RoleHooks {
     this.#watch?.stop();
     // The share hung, so the host left without the release that ends its role.
     if (this.#lastNotified === "primary") this.#notify("fenced", "the host stops");
-    const cancel = deadline(this.#options.clock, STOP_MS, () => this.#abort.abort(new Error("the host stops")));
-    await Promise.all(this.#queues.map(({ queue }) => queue.drained()));
-    cancel();
-    this.#abort.abort(new Error("the host stops"));
+    await this.#calls.stop();
   }
 
   /** Whether hooks run before a handover, which then takes longer. */
   get hasHandoverHooks(): boolean {
-    return this.#of("before-handover").length > 0;
+    return this.#calls.of("before-handover").length > 0;
   }
 
   /**
@@ -100,13 +74,13 @@ export class RoleHooks {
    * answer.
    */
   async askBeforeHandover({ timeoutMs, ...intent }: HandoverIntent, force: boolean): Promise<string | null> {
-    const { clock, random, log } = this.#options;
+    const { clock, log } = this.#options;
     const untilMs = clock.monotonicMs() + timeoutMs;
     const event = this.#event("before-handover", intent);
     let refusal: string | null = null;
-    for (const hook of this.#of("before-handover")) {
+    for (const hook of this.#calls.of("before-handover")) {
       const leftMs = Math.max(1, untilMs - clock.monotonicMs());
-      const outcome = await this.#call(hook, { event, id: newId(random), timeoutMs: Math.min(hook.timeoutMs, leftMs) });
+      const outcome = await this.#calls.call(hook, event, Math.min(hook.timeoutMs, leftMs));
       const { output } = outcome;
       if (outcome.type === "done") {
         log.info({ hook: hook.name, event: event.event, output }, "a hook was called");
@@ -157,9 +131,7 @@ export class RoleHooks {
 
   #queue(role: NotifiedRole, cause: string): void {
     const by = role === "primary" ? (this.#order?.by ?? "") : "";
-    const event = this.#event(role, { cause, by, successor: role === "primary" ? null : this.#successor() });
-    if (this.#options.rests()) return;
-    for (const { hook, queue } of this.#queues) if (hook.on.includes(role)) queue.add(event);
+    this.#calls.queue(this.#event(role, { cause, by, successor: role === "primary" ? null : this.#successor() }));
   }
 
   #causeOf(role: NotifiedRole): string {
@@ -190,33 +162,4 @@ export class RoleHooks {
       atMs: clock.wallMs(),
     };
   }
-
-  // --- Calls
-
-  #of(moment: HookMoment): readonly HookConfig[] {
-    return this.#options.rests() ? [] : this.#hooks.filter(({ on }) => on.includes(moment));
-  }
-
-  #newQueue(hook: HookConfig): HookQueue {
-    const { clock, random, log } = this.#options;
-    const { timeoutMs } = hook;
-    const call: HookQueueOptions["call"] = (event, id) => this.#call(hook, { event, id, timeoutMs });
-    return new HookQueue({ hook, call, newId: () => newId(random), clock, log, signal: this.#abort.signal });
-  }
-
-  #call(
-    { action }: HookConfig,
-    about: Pick<Parameters<CallHook>[0], "event" | "id" | "timeoutMs">,
-  ): ReturnType<CallHook> {
-    const { config, call } = this.#options;
-    return call({
-      action,
-      ...about,
-      folder: dirname(config.file),
-      unsetEnv: this.#unsetEnv,
-      signal: this.#abort.signal,
-    });
-  }
 }
-
-const newId = (random: Random): string => `msg_${random.bytes(16).toString("hex")}`;
