@@ -52,6 +52,8 @@ import { UnconfiguredPoolWatch } from "./node/unconfigured-pool-watch.ts";
 import type { Address } from "../shared/net/address.ts";
 import { requireOwnVault } from "../shared/formats/vault-home.ts";
 import type { PoolReport } from "../shared/wire/reports.ts";
+import { LostThreadHooks } from "./hooks/lost-thread-hooks.ts";
+import { stallMsOf } from "./hooks/role-hooks.ts";
 
 export interface HostOptions {
   readonly config: Config;
@@ -258,6 +260,7 @@ class HostStart {
     this.#isNewest = ask && ((revision) => isNewestRevision(revision, readStatusFile, this.#others()));
     const opened = new HostExecutors({ ...this.#options, ...place, ...shared, readDecisions, readStatusFile });
     this.#opened = opened;
+    this.#watchThreads(opened.scheduler);
     this.#closers.push(
       () => opened.removeFolder(),
       // Both close at the same time: an idle connection to an executor ends only with the executor.
@@ -267,6 +270,14 @@ class HostStart {
         ),
     );
     return opened;
+  }
+
+  #watchThreads(pools: PoolScheduler): void {
+    const { config, platform } = this.#options;
+    if (!config.hooks.some(({ on }) => on.includes("fenced"))) return;
+    const now = { rests: () => this.#config.copyOf !== null, stallMs: () => stallMsOf(this.#config) };
+    const hooks = new LostThreadHooks({ ...this.#options, ...now, self: this.#own.id, pools, call: platform.callHook });
+    this.#closers.push(() => hooks.stop());
   }
 
   #startControl(): Promise<Control> {

@@ -3,6 +3,7 @@
  * change of role they run in the background, so that serving never waits for them. Short intermediate roles, such as
  * taking over, are not reported.
  */
+import type { Config } from "../../shared/config/settings/config.ts";
 import type { HookMoment } from "../../shared/config/settings/hook-settings.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { failureText } from "../../shared/runtime/commands/run-command.ts";
@@ -17,6 +18,8 @@ export interface RoleHooksOptions extends HookCallsOptions {
   readonly pool: Pick<Replica, "id" | "on" | "state" | "receiptDraft" | "read">;
   /** Whether this host has been without the vault for so long that another one may serve. It would not learn that. */
   readonly isCutOff: () => boolean;
+  /** Returns after how long without a look another host may serve. */
+  readonly stallMs: () => number;
 }
 
 /** The planned handover, and how long hooks may delay it. */
@@ -29,7 +32,11 @@ export interface HandoverIntent {
 
 type NotifiedRole = Exclude<HookMoment, "before-handover">;
 
-const LOOK_MS = 1000;
+export const LOOK_MS = 1000;
+export const STOOD_STILL = "the thread of the pool has stood still, so another host may serve";
+
+export const stallMsOf = ({ hosts, health }: Pick<Config, "hosts" | "health">): number =>
+  hosts.length > 1 ? health.hangMs + LOOK_MS : Number.POSITIVE_INFINITY;
 
 export class RoleHooks {
   readonly #options: RoleHooksOptions;
@@ -40,6 +47,7 @@ export class RoleHooks {
   #watch: RepeatingTask | null = null;
   /** Hooks were told that it is fenced, although it is primary as far as it knows. */
   #isInDoubt = false;
+  #lookedMs = 0;
 
   constructor(options: RoleHooksOptions) {
     this.#options = options;
@@ -51,6 +59,7 @@ export class RoleHooks {
     this.#unlisten = this.#options.pool.on("role", () => this.#onRole());
     this.#onRole("the host starts");
     const { clock } = this.#options;
+    this.#lookedMs = clock.monotonicMs();
     if (!this.#calls.isEmpty)
       this.#watch = new RepeatingTask({ clock, gapMs: LOOK_MS, work: (signal) => this.#look(signal) });
   }
@@ -110,13 +119,17 @@ export class RoleHooks {
 
   /** What a hook has begun must not go on beside the next primary. */
   async #look(signal: AbortSignal): Promise<void> {
-    const { pool, isCutOff } = this.#options;
-    if (isCutOff() && this.#lastNotified === "primary") {
+    const { pool, isCutOff, stallMs, clock } = this.#options;
+    const hasStoodStill = clock.monotonicMs() - this.#lookedMs >= stallMs();
+    this.#lookedMs = clock.monotonicMs();
+    if ((isCutOff() || hasStoodStill) && this.#lastNotified === "primary") {
       this.#isInDoubt = true;
-      this.#notify("fenced", "it cannot reach the vault, so another host may serve");
+      // Hooks do not wait for each other, so `primary` follows at the next look at the earliest.
+      return this.#notify("fenced", isCutOff() ? "it cannot reach the vault, so another host may serve" : STOOD_STILL);
     }
     if (!this.#isInDoubt || isCutOff()) return;
     const isPrimary = await pool.read({ type: "linearizable" }, () => true).catch(() => false);
+    this.#lookedMs = clock.monotonicMs();
     if (!isPrimary || signal.aborted) return;
     this.#isInDoubt = false;
     this.#onRole();

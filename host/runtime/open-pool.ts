@@ -21,7 +21,7 @@ import { programApp } from "../program/program-app.ts";
 import { ProgramRunner } from "../program/program-runner.ts";
 import { mayBeThisMachine } from "../../shared/net/this-machine.ts";
 import { secretVariables } from "../hooks/secret-variables.ts";
-import { RoleHooks } from "../hooks/role-hooks.ts";
+import { RoleHooks, stallMsOf } from "../hooks/role-hooks.ts";
 import type { PoolCheckpoints } from "../replica/pool-checkpoints.ts";
 import { programFolderOf, type PoolDataFolder } from "../replica/pool-data-folder.ts";
 import { PoolOperations } from "../operations/pool-operations.ts";
@@ -137,7 +137,7 @@ export class OpenedPool {
       const { ok, ageMs, readable = false } = dependencies.probe();
       return !ok && !readable && ageMs >= now().health.storageMs && now().hosts.length > 1;
     };
-    const heard = { self: own.id, config: now(), rests, isCutOff, pool: replica };
+    const heard = { self: own.id, config: now(), rests, isCutOff, stallMs: () => stallMsOf(now()), pool: replica };
     this.#hooks = new RoleHooks({ ...heard, call, clock, random, log: this.#log });
     this.operations = new PoolOperations({
       self: own.id,

@@ -69,7 +69,14 @@ async function start(host: string, hooks: readonly HookConfig[], first = false):
 
 function hooksOf(pool: Replica, host: string, hooks: readonly HookConfig[]): RoleHooks {
   const config = { file: "/etc/hotspare.yaml", cluster: "shop", secret: { env: "KEY" }, hooks };
-  const options = { call, rests: () => rests, clock: systemClock, random: systemRandom, log: silentLog };
+  const options = {
+    call,
+    stallMs: () => Number.POSITIVE_INFINITY,
+    rests: () => rests,
+    clock: systemClock,
+    random: systemRandom,
+    log: silentLog,
+  };
   const made = new RoleHooks({ self: parseNodeId(host), config, pool, isCutOff: () => cutOff === host, ...options });
   hooked.push(made);
   return made;
