@@ -28,7 +28,7 @@ import {
 import { addressEvents, type AddressMemory } from "../core/addresses/address-events.ts";
 import { unheardProxies, whyMoved } from "../core/addresses/explain-holders.ts";
 import { restoredState, snapshotOf } from "../core/addresses/holder-snapshot.ts";
-import { leaveLimitMs, nameSuccessors } from "../core/addresses/name-successors.ts";
+import { leaveLimitMs, nameSuccessors, nextEvenMove } from "../core/addresses/name-successors.ts";
 import {
   holdersOf,
   isCutOff,
@@ -214,6 +214,13 @@ export class AddressKeeper {
     else if (!this.#stops) [this.#handover, this.#departure] = [null, "none"];
   }
 
+  /** Nothing has failed, so the connections of an address that evens the shares go on, as at a stop. */
+  #offerEvenMove(): void {
+    const move = nextEvenMove(this.#state, this.#rules);
+    const shares = move && sharedIn(this.#movers?.states(), [move.address]).map((one) => ({ ...one, to: move.to }));
+    this.#shared.offer(shares ?? []);
+  }
+
   async #handOver(): Promise<void> {
     if (this.#state.announced.size === 0) {
       this.#departure = "leaving";
@@ -228,7 +235,7 @@ export class AddressKeeper {
     const shared = (): readonly SharedAddress[] => sharedIn(this.#movers?.states(), claimed());
     await this.#until(() => shared().length === claimed().length, PREPARE_MS);
     if (this.#departure !== "prepared") return;
-    this.#shared.all = nameSuccessors(shared(), this.#state, this.#rules);
+    this.#shared.offer(nameSuccessors(shared(), this.#state, this.#rules));
     this.#departure = "leaving";
     this.#tellOwn();
     this.#send();
@@ -282,6 +289,7 @@ export class AddressKeeper {
     this.#cancel = deadline(this.#options.clock, BEAT_MS, () => {
       this.#tick();
       if (this.#decides) this.#obey();
+      if (this.#decides && this.#departure === "none") this.#offerEvenMove();
       // A stopping proxy keeps its addresses until it ends.
       if (!this.#stops) this.#shared.endFinished(this.#options.config().takeover.finishMs);
       this.#tellOwn();
@@ -383,7 +391,7 @@ export class AddressKeeper {
     const { claims, announced } = this.#state;
     if (this.#shared.finishing.includes(address)) return "finish";
     if (!claims.has(address)) return "watch";
-    if (this.#departure !== "none") return "share";
+    if (this.#departure !== "none" || nextEvenMove(this.#state, this.#rules)?.address === address) return "share";
     return claims.get(address) === 0 && !announced.has(address) ? "check" : "hold";
   }
 

@@ -29,6 +29,11 @@ export class SharedAddresses {
     return [...this.#finishingSince.keys()];
   }
 
+  /** Replaces those that this proxy still has. */
+  offer(shares: readonly SharedAddress[]): void {
+    this.all = [...this.all.filter(({ address }) => this.#finishingSince.has(address)), ...shares];
+  }
+
   /** Another proxy has taken the address. */
   finish(address: string): void {
     if (!this.all.some((one) => one.address === address)) return;

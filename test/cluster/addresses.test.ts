@@ -287,6 +287,24 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
   );
 });
 
+it.skipIf(noLan !== null)("clients notice nothing when their address moves to make the shares even", LONG, async () => {
+  cluster = new AddressCluster({ machines: ["1", "2"], addresses: 2, hostApart: true });
+  const [, address = ""] = cluster.addresses;
+  cluster.start("host", "4");
+  for (const machine of ["1", "2"]) cluster.start("proxy", machine);
+  await until(() => cluster.isReady("1") && cluster.isReady("2"), { everyMs: 100 });
+  cluster.start("helper", "1");
+  expect(await cluster.settled()).toEqual(["1", "1"]);
+  // A single attempt for each write: nobody repeats anything.
+  await cluster.write({ attemptMs: 60_000, clients: 6, address });
+  cluster.start("helper", "2");
+  await until(() => cluster.machinesWith(address).join() === "2", { everyMs: 200, limitMs: LONG.timeout });
+  await cluster.written();
+  const { setbacks, lost } = await cluster.figures("check");
+  expect({ setbacks, lost }).toEqual({ setbacks: {}, lost: [] });
+  expect(cluster.log("proxy", "2")).toContain('because the shares were uneven"');
+});
+
 it.skipIf(noLan !== null)("doctor on a machine without a link names its own network first", LONG, async () => {
   cluster = new AddressCluster();
   cluster.startAll();

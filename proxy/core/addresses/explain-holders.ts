@@ -37,6 +37,7 @@ export function whyMoved(
   const peer = state.peers.get(from);
   if (last?.fitness.leaving ?? peer?.report.leaving) return `${from} stops, is offline or accepts no connections`;
   if (last === undefined) return peer?.isRefused ? `the process of ${from} has ended` : `${from} sends no beats`;
+  if (last.fitness.shares.some((one) => one.address === address)) return "the shares were uneven";
   if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
   // No address moves for a shorter time without a host. Each proxy measures that time a little differently.
   const isBetter = members.some(

@@ -30,7 +30,7 @@ export const READY_MS = 10_000;
 export const LISTEN_MS = 3000;
 /** A holder answers announcements of a machine outside the cluster at most so often, as RFC 5227 asks. */
 export const DEFEND_MS = 10_000;
-/** Addresses move to make the shares even only after nothing has changed for this time, because a move breaks connections. */
+/** Addresses move to make the shares even only after nothing has changed for this time, because a move ends long connections. */
 export const EVEN_MS = 30_000;
 
 export interface SharedAddress {

@@ -2,8 +2,8 @@
  * A proxy that hands addresses over names the next holders. Otherwise one that has just become ready, as in a rolling restart,
  * takes an address together with one that has not heard of that yet. Each then resets the connections of the other. Pure.
  */
-import { wantedHolders } from "./choose-holders.ts";
-import type { HolderRules, HolderState, SharedAddress } from "./holder-state.ts";
+import { evenMove, wantedHolders } from "./choose-holders.ts";
+import { EVEN_MS, type HolderRules, type HolderState, type SharedAddress } from "./holder-state.ts";
 import { membersOf } from "./step-holders.ts";
 
 export function nameSuccessors(
@@ -17,6 +17,16 @@ export function nameSuccessors(
     const to = wanted.get(share.address)?.id;
     return to === undefined || to === rules.self ? share : { ...share, to };
   });
+}
+
+/** Each proxy measures `EVEN_MS` by itself, and a helper needs a moment to get ready. */
+const AROUND_EVEN_MS = 2000;
+
+/** Returns the address of this proxy that another one is about to take, to make the shares even; `null`: none. */
+export function nextEvenMove(state: HolderState, rules: HolderRules): { address: string; to: string } | null {
+  if (Math.abs(state.seenMs - state.layoutMs - EVEN_MS) > AROUND_EVEN_MS) return null;
+  const move = evenMove(membersOf(state, state.seenMs, rules), rules.addresses);
+  return move !== null && state.claims.has(move.address) ? { address: move.address, to: move.to.id } : null;
 }
 
 const LEAVE_MS = 2000;

@@ -187,8 +187,7 @@ export class AddressCluster {
   }
 
   /** Starts clients on their own machine. Resolves when the first write is done. */
-  async write({ attemptMs = 150, clients = 2 } = {}): Promise<void> {
-    const [address = ""] = this.addresses;
+  async write({ attemptMs = 150, clients = 2, address = this.addresses[0] ?? "" } = {}): Promise<void> {
     const url = `http://${address.includes(":") ? `[${address}]` : address}:8080`;
     const command = [process.execPath, WRITER, url, String(attemptMs), String(clients)];
     const child = this.#spawn("clients", [...this.lan.launcher(CLIENTS), ...command], {}, true);
