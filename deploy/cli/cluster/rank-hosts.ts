@@ -6,6 +6,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { maxLagMsOf } from "../../../shared/wire/eligibility.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { poolExclusionReason } from "../../../shared/formats/revisions/decisions.ts";
+import { restLagMsOf } from "../../../host/core/policy/poll-intervals.ts";
 import { rankSuccessors, type Candidate, type RankedHost } from "../../../host/core/policy/rank-successors.ts";
 import type { ClusterSnapshot, HostReply } from "./cluster-client.ts";
 import { homeRulesOf } from "../../../shared/wire/home-order.ts";
@@ -24,7 +25,7 @@ export interface Ranking {
 export function rankHosts(
   config: Config,
   pool: PoolId,
-  { snapshot, except, maxLagMs = maxLagMsOf(config), named }: Ranking,
+  { snapshot, except, maxLagMs = maxLagMsOf(config) + restLagMsOf(config.pools.length), named }: Ranking,
 ): readonly Candidate[] {
   const asked = snapshot.hosts.filter(({ host }) => host.id !== except).map(toRankedHost);
   return rankSuccessors(asked, {

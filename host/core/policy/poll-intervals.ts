@@ -38,6 +38,9 @@ const MAX_REST_MS = 5000;
 export const restAfterListingMs = (tookMs: number): number =>
   Math.min(MAX_REST_MS, REST_PER_MS * Math.max(0, tookMs - PROMPT_MS));
 
+/** Returns how much lag a standby may report only because it has rested. A primary that hands over asks it anew. */
+export const restLagMsOf = (pools: number): number => (pools > MANY_POOLS ? MAX_REST_MS : 0);
+
 /** @param pools Number of pools that the host has open, in any role. */
 export const pollIntervalsOf = (pools: number): PollIntervals => ({
   listIntervalMs: Math.min(MAX_LIST_INTERVAL_MS, LIST_INTERVAL_MS * Math.max(1, Math.ceil(pools / FEW_POOLS))),

@@ -91,6 +91,17 @@ test.each([
   expect((await pool("list")).out.split("\n")[1]).toMatch(new RegExp(` ${state} +host-a .*\\(host-a: .*writes?`));
 });
 
+test("pool list takes a standby that rests, because it has many pools, for one that could follow", async () => {
+  serve({ orders: "host-a" }, { lagMs: 4500 });
+  expect((await pool("list")).out.split("\n")[1]).toContain("host-b: it is catching up");
+  await nodes.stop();
+  const many = [...POOLS, ...Array.from({ length: 20 }, (_, at) => `idle-${at}`)];
+  const lines = many.map((id) => `  - { id: ${id}, routes: [{ path: /${id} }] }`);
+  nodes = await FakeNodes.start(folder, { extra: ["pools:", ...lines].join("\n") });
+  serve({ orders: "host-a" }, { lagMs: 4500 });
+  expect((await pool("list")).out.split("\n")[1]).toMatch(/ host-b host-c$/);
+});
+
 test("pool move asks the primary of that pool to hand it over", async () => {
   expect((await pool("move", "search", "--to", "host-c", "--reason", "full")).out).toContain(
     "host-c serves pool search",
