@@ -125,10 +125,19 @@ function wrongEntry(entry: unknown, ids: ReadonlySet<string>): string | null {
   const { id, sql, replaces = [] } = (entry ?? {}) as { id?: unknown; sql?: unknown; replaces?: unknown };
   if (typeof id === "number") return `has the number ${id} as its id, which must be a text: write id: "${id}"`;
   if (typeof id !== "string" || id === "") return "has no id";
-  if (typeof sql !== "string" || sql.trim() === "") return `(${id}) has no sql`;
+  if (typeof sql !== "string" || sql.trim() === "") return `(${id}) ${wrongSql(sql)}`;
   if (!Array.isArray(replaces) || replaces.some((text) => typeof text !== "string"))
     return `(${id}) has a \`replaces\` that is no list of its former texts`;
   return ids.has(id) ? `has the id ${id}, which an earlier entry has` : null;
+}
+
+function wrongSql(sql: unknown): string {
+  if (sql === undefined || sql === null) return "has no sql";
+  if (typeof sql === "string") return "has an empty text as its sql";
+  if (sql instanceof Uint8Array) return 'has bytes as its sql, which must be a text: read the file with "utf8"';
+  if (sql instanceof Promise) return "has a promise as its sql, which must be a text: write `await` before it";
+  if (Array.isArray(sql)) return 'has a list as its sql, which must be one text: add .join(";")';
+  return `has a value of type ${typeof sql} as its sql, which must be a text`;
 }
 
 function placesText(entry: unknown, schema: readonly unknown[]): string {

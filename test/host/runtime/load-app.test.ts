@@ -257,6 +257,17 @@ exports.schema = ${text};\nexports.default = () => {};`,
       /entry 1 .* must be a text: write id: "2"/,
     ],
     ["a schema entry without sql", 'export default () => {}; export const schema = [{ id: "a" }];', /\(a\) has no sql/],
+    ...[
+      ['Buffer.from("x")', 'read the file with "utf8"'],
+      ['Promise.resolve("x")', "has a promise as its sql"],
+      ['["x", "y"]', "has a list as its sql"],
+      ['() => "x"', "has a value of type function"],
+      ['" "', "has an empty text"],
+    ].map(([sql, reason = ""]): [string, string, RegExp] => [
+      `a schema entry whose sql is ${sql}`,
+      `export default () => {}; export const schema = [{ id: "a", sql: ${sql} }];`,
+      new RegExp(reason),
+    ]),
     [
       "two schema entries of one id",
       'export default () => {}; export const schema = [{ id: "a", sql: "x" }, { id: "a", sql: "y" }];',
