@@ -146,8 +146,14 @@ function hostTable(status: ClusterStatus, { colours, own }: StatusLook): string 
   return plainTable(["host", "health", "role", "version", "clock", "remarks"], rows);
 }
 
-const configRemark = ({ configHash }: Pick<HostStatus, "configHash">, own: ClusterStatus): readonly string[] =>
-  configHash === null || configHash === own.configHash || own.lacksDecisions ? [] : ["another configuration"];
+/** A node that is down reads its file anew when it starts. */
+const configRemark = (
+  { configHash, health }: { readonly configHash: string | null; readonly health: string },
+  own: ClusterStatus,
+): readonly string[] =>
+  health === "down" || configHash === null || configHash === own.configHash || own.lacksDecisions
+    ? []
+    : ["another configuration"];
 
 /** An older proxy does not report the error of the offset. */
 function clockText({ clockOffsetMs, clockErrorMs }: Clocked): string | null {

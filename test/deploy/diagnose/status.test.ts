@@ -95,7 +95,7 @@ const view = (pool: object = {}, more: object = {}): object => ({
       reason: "refused",
       clockOffsetMs: null,
       version: null,
-      configHash: null,
+      configHash: "before its stop",
       alarms: [],
     },
   ],
@@ -153,6 +153,7 @@ describe("status", () => {
   test("names a host that runs with another copy of the configuration", async () => {
     const file = configOf([await proxy()], [1, 2]);
     expect((await status(file)).out).toMatch(/host-1\s+up\s+primary\s+0\.1\.0\s+0\.5 ± 2\.3\s+another configuration/);
+    expect((await status(file)).out).toMatch(/host-2\s+down\s+refused/);
   });
 
   test("says what waits for a restart of a node, and what is wrong with a node's file", async () => {
