@@ -1,4 +1,4 @@
-/** Counts the indexed rows of a full-text table or an R-Tree. The application's triggers fill these tables, so they are not copied. */
+/** Reads what a full-text table or an R-Tree has, to compare it. The application's triggers fill these tables, so they are not copied. */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { digestRows } from "../../../host/store/state-hash.ts";
@@ -21,4 +21,14 @@ export function digestTexts(database: DatabaseSync, name: string): string | null
   if (columns.length === 0) return null;
   const list = columns.map((column) => quoteName(String(column["name"]))).join(", ");
   return digestRows(database, `select ${list} from main.${quoteName(content)} order by ${list}`).hash;
+}
+
+/** Returns the statements that give a full-text table the settings that it has here, such as its ranking. */
+export function searchSettings(database: DatabaseSync, table: string): readonly string[] {
+  const [settings, name] = [`${table}_config`, quoteName(table)];
+  if (!database.prepare("select 1 from pragma_table_list(?) where type = 'shadow'").get(settings)) return [];
+  return database
+    .prepare(`select quote(k) || ', ' || quote(v) as pair from ${quoteName(settings)} where k <> 'version' order by k`)
+    .all()
+    .map(({ pair }) => `insert into ${name} (${name}, rank) values (${String(pair)})`);
 }

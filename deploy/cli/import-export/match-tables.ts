@@ -5,6 +5,7 @@
 import type { DatabaseSync } from "node:sqlite";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { CARRIED_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
+import { searchSettings } from "./count-derived.ts";
 import { hasJobTime } from "./plain-database.ts";
 import { columnsOf, type SourceColumn, type SourceFile } from "./source-file.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
@@ -83,6 +84,24 @@ export function lostRules({ database }: SourceFile, state: DatabaseSync, tables:
         `Table ${table} of the file has the ${rule}, and the application lacks it. If new rows need it, add it as a new schema entry`,
     );
   });
+}
+
+/** Returns a warning for each setting of the file that the pool lacks. @param derived as in `Match` */
+export function lostSettings(
+  { database }: SourceFile,
+  state: DatabaseSync,
+  derived: readonly string[],
+): readonly string[] {
+  const searches = derived.flatMap((table) => {
+    const own = searchSettings(state, table);
+    const lost = searchSettings(database, table).filter((sql) => !own.includes(sql));
+    return lost.map(
+      (sql) => `The application lacks a setting of ${table} in the file. Add it as a new schema entry: ${sql}`,
+    );
+  });
+  const version = Number(database.prepare("pragma user_version").get()?.["user_version"]);
+  const lost = `The file has user_version ${version}, and a pool has none. If your migrations read it, make them schema entries`;
+  return version === 0 ? searches : [...searches, lost];
 }
 
 /** The primary key is one of them, but may have no index. */

@@ -28,7 +28,7 @@ import { copyCounters } from "./copy-counters.ts";
 import { countDerived, digestTexts } from "./count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
-import { lostRules, matchTables, type MatchedTable } from "./match-tables.ts";
+import { lostRules, lostSettings, matchTables, type MatchedTable } from "./match-tables.ts";
 import { findBrokenTrigger } from "./mend-triggers.ts";
 import type { SourceFile } from "./source-file.ts";
 import { withoutDerived } from "../../../host/store/changes/without-derived.ts";
@@ -60,7 +60,7 @@ export interface PreparedImport {
   readonly content: Sha256;
   readonly tables: readonly ImportedTable[];
   readonly absent: readonly string[];
-  /** On rules of the file that the application lacks. */
+  /** On rules and settings of the file that the application lacks. */
   readonly warnings: readonly string[];
   /** The highest LSN in the rows, as reported by the application; 0: it stores none. */
   readonly newestLsn: number;
@@ -137,13 +137,10 @@ class Rehearsal {
         ? counters
         : { type: "changes", schema: fingerprint, changeset: readFileSync(changesFile(folder, index)) };
     const content = this.#content.digest("hex") as Sha256;
+    const [{ database }, names] = [this.#state, tables.map(({ name }) => name)];
     return {
       content,
-      warnings: lostRules(
-        source,
-        this.#state.database,
-        tables.map(({ name }) => name),
-      ),
+      warnings: [...lostRules(source, database, names), ...lostSettings(source, database, derived)],
       tables: imported,
       absent,
       newestLsn,

@@ -5,9 +5,12 @@
 import { DatabaseSync } from "node:sqlite";
 import { reasonOf } from "../../../shared/errors.ts";
 import { SqliteConnection } from "../../../host/store/sqlite/connection.ts";
+import { derivedTablesOf, workOfTriggers } from "../../../host/store/schema/derived-tables.ts";
+import { historyTablesOf } from "../../../host/store/schema/history-tables.ts";
 import { findViolations } from "../../../host/store/schema/schema-rules.ts";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
+import { searchSettings } from "./count-derived.ts";
 import { hasHiddenRowid } from "./match-tables.ts";
 import { mendTriggers } from "./mend-triggers.ts";
 import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
@@ -40,7 +43,31 @@ export function findProblems(source: SourceFile, without: readonly string[] = []
     const reason = refused.has(`${type} ${name}`) ? null : changedMeaning(definition, tables);
     return reason === null ? [] : [{ type, name, reason, suggestion: null }];
   });
-  return [...problems, ...mended, ...doubts];
+  const kept = triggers.filter(({ name }) => !refused.has(`trigger ${name}`));
+  return [...problems, ...mended, ...doubts, ...indexFlaws([...tables.tables, ...kept.map(({ sql }) => sql)])];
+}
+
+/** The triggers that write a full-text table or R-Tree have rules that none of them breaks alone. */
+function indexFlaws(definitions: readonly string[]): readonly SchemaProblem[] {
+  using database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
+  for (const sql of definitions) tryToCreate(database, sql);
+  const connection = new SqliteConnection(database);
+  const derived = derivedTablesOf(connection);
+  const tables = derived.names.size === 0 ? [] : historyTablesOf(connection, workOfTriggers(connection, derived));
+  return tables
+    .flatMap(({ flaws }) => flaws)
+    .map((flaw) => {
+      const [, type = "", name = "", reason = ""] = /^(\w+) (.+?): (.*)$/s.exec(flaw) ?? [];
+      return { type, name, reason, suggestion: null };
+    });
+}
+
+function tryToCreate(database: DatabaseSync, sql: string): void {
+  try {
+    database.exec(sql);
+  } catch {
+    // The check of that definition reports it.
+  }
 }
 
 /** The tables and views with the suggestions applied, and those whose key changes. */
@@ -111,7 +138,8 @@ export function suggestSchema(source: SourceFile, without: readonly string[] = [
     let id = type === "table" ? name : `${name}-${type}`;
     while (ids.has(id)) id += "-2";
     ids.add(id);
-    return { id, sql: problem ? (problem.suggestion ?? sql) : sql };
+    const settings = isVirtual(definition) ? searchSettings(source.database, name) : [];
+    return { id, sql: [problem?.suggestion ?? sql, ...settings].join("; ") };
   });
 }
 
@@ -184,13 +212,7 @@ function violationOf(source: SourceFile, sql: string, { type, name, table }: Def
 function addOtherTables(database: DatabaseSync, source: SourceFile, trigger: Pick<Definition, "sql" | "table">): void {
   const others = definitionsOf(source, [trigger.table]).filter(({ type }) => type === "table" || type === "view");
   if (!others.some((other) => isVirtual(other) && foldName(trigger.sql).includes(foldName(other.name)))) return;
-  for (const { sql } of others) {
-    try {
-      database.exec(sql);
-    } catch {
-      // The check of that table reports it.
-    }
-  }
+  for (const { sql } of others) tryToCreate(database, sql);
 }
 
 function suggestTable(source: SourceFile, definition: Definition): string | null {

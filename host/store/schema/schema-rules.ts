@@ -164,12 +164,12 @@ function judgeKeyColumn({ name, type, notNull }: Column, strict: boolean, isAlon
     return `SQLite does not number a key of the type ${type}; write \`${name} integer primary key\`, which it numbers`;
   const numbered =
     /int/i.test(type) && isAlone ? `, or write \`${name} integer primary key\`, which SQLite numbers` : "";
-  if (!notNull) return `a key that is NULL is left out of change sets; declare ${name} not null${numbered}`;
   const kind = type.toUpperCase();
   const mixed = strict ? kind === "ANY" : affinityIsBlob(kind);
-  return mixed
-    ? `1 and 1.0 are one key here and two in a change set; declare its type as integer, text or real (or blob in a strict table)`
-    : null;
+  const retype = "declare its type as integer, text or real (or blob in a strict table)";
+  if (!notNull)
+    return `a key that is NULL is left out of change sets; declare ${name} not null${numbered}${mixed ? `, and ${retype}` : ""}`;
+  return mixed ? `1 and 1.0 are one key here and two in a change set; ${retype}` : null;
 }
 
 interface Column {

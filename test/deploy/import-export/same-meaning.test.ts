@@ -10,6 +10,15 @@ const VISITS = `create table users (id integer primary key, visits); create tabl
 const COUNT = "(select count(*) from visit where user_id = id)";
 const NAMES = "create table users (name text collate nocase primary key); insert into users values ('ann');";
 
+const ADD = "insert into s (rowid, title, body) values (new.id, new.title, new.body);";
+const REMOVE = "insert into s (s, rowid, title, body) values ('delete', old.id, old.title, old.body);";
+const SEARCH = `create table p (id integer primary key, title, body);
+  create virtual table s using fts5(title, body, content = p, content_rowid = id);
+  create trigger i after insert on p begin ${ADD} end; create trigger d after delete on p begin ${REMOVE} end;`;
+const RANKED = `${SEARCH} create trigger u after update on p begin ${REMOVE} ${ADD} end;
+  insert into s (s, rank) values ('rank', 'bm25(10.0, 1.0)');
+  insert into p values (1, 'cat', 'dog dog dog'), (2, 'dog', 'a b c');`;
+
 let pool: PoolOnDisk;
 beforeEach(async () => void (pool = await PoolOnDisk.make()));
 afterEach(() => pool.end());
@@ -28,6 +37,7 @@ async function importAsSuggested(sql: string): Promise<{ readonly open: readonly
 
 test.each([
   ["a subquery in a view", `${VISITS} create view v as select ${COUNT} as n from users`, "", "select n from v"],
+  ["a search with a ranking of its own", RANKED, "", "select rowid from s where s match 'dog' order by rank"],
   ["a join of the application", VISITS, "", "select count(*) from users join visit on user_id = id"],
   [
     "a subquery in a trigger",
@@ -68,4 +78,29 @@ test.each([
 ])("the import warns that the view may differ in: %s", async (sql) => {
   const err: unknown = expect.stringContaining("view v: it may give other results");
   expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });
+});
+
+test("the import names the ranking and the user_version that it leaves behind", async () => {
+  const [file, app] = [pool.path("source.db"), pool.path("app.mjs")];
+  makeFile(file, `${RANKED} pragma user_version = 17`);
+  makeApp(app, [{ id: "all", sql: RANKED.slice(0, RANKED.indexOf("insert into s (s, rank)")) }]);
+  const { code, err } = await pool.run("import", file, "--app", app);
+  expect([code, ...err.split("\n")]).toEqual([
+    0,
+    expect.stringContaining("values ('rank', 'bm25(10.0, 1.0)')"),
+    expect.stringContaining("user_version 17"),
+  ]);
+});
+
+test.each([
+  [SEARCH, "// table p: no trigger writes s after update"],
+  [
+    `${SEARCH} create trigger u after update of title on p begin ${REMOVE} ${ADD} end`,
+    "// trigger u: it writes s only",
+  ],
+  ["create table u (id blob primary key, n)", "declare id not null, and declare its type"],
+])("--schema says all that the import would refuse in: %s", async (sql, comment) => {
+  makeFile(pool.path("source.db"), sql);
+  const { out, err } = await pool.run("import", pool.path("source.db"), "--schema");
+  expect([out, err]).toEqual([expect.stringContaining(comment), expect.stringContaining("Change these by hand")]);
 });
