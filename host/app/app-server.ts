@@ -26,6 +26,7 @@ import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
 import {
   explainMissingTable,
+  logFailure,
   logHandledError,
   logKeptRefusal,
   logLateFailure,
@@ -55,6 +56,7 @@ import { hasRunOnce, isWarmUp, misplacedRule, runsOnce } from "./route-rules.ts"
 import { FailedWrites } from "./calls/failed-writes.ts";
 import { warnOfListening } from "./calls/warn-of-listening.ts";
 import { watchLostParts } from "./calls/responses/lost-parts.ts";
+import { watchPipedStream } from "./calls/responses/piped-stream.ts";
 import { watchSilentRoutes } from "./calls/responses/silent-routes.ts";
 import { watchWrites } from "./calls/watch-writes.ts";
 import { LateAttempts } from "./calls/late-attempts.ts";
@@ -315,6 +317,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     if (scope?.hasThrown === false && !scope.isExplained && !isHeld(reply))
       logOwnStatus(request, reply, payload, scope.calls.lastFailure?.error);
     logLateFailure(payload, request, reply);
+    if (isOfUser) watchPipedStream(payload, reply.raw, (error) => logFailure(request, error, error));
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope !== null && reply.statusCode < 400) slips.succeeded(scope.calls, request);

@@ -152,6 +152,9 @@ export default (async (app, { pool }) => {
     return { b: 1 };
   });
   app.post("/stream-of-rows", async () => Readable.from([{ id: 1 }]));
+  app.post<{ Params: { bytes: string } }>("/sized/:bytes", (request, reply) =>
+    reply.header("content-length", request.params.bytes).send(Readable.from(["Köln", Buffer.from("!")])),
+  );
   app.post("/piped-rows", (_request, { raw }) => void Readable.from([{ id: 1 }]).pipe(raw));
   app.post("/write-in-end", (request, { raw }) => void raw.end(JSON.stringify(pool.write(request, bad))));
   app.post("/without-body", async (request) => {

@@ -183,11 +183,24 @@ it.each(["end", "write"])("a call of %s after the end of an answer is logged, an
 it.each([
   ["/begun-twice/good", /has begun its answer on reply.raw/],
   ["/begun-twice/bad", /constraint/],
-  ["/stream-of-rows", /must be of type string/],
+  ["/sized/100", /has 6 bytes, but its content-length is 100/],
   ["/piped-rows", /must be of type string/],
 ])("an answer that cannot be completed at %s breaks, and the log says why and where", async (path, reason) => {
   expect(await post(path).catch(() => "broken")).toBe("broken");
   await until(() => logged.some(({ err, place }) => reason.test(err?.message ?? "") && place?.includes(APP)));
+});
+
+it("a stream of rows is answered with an error, which no proxy repeats, and the log names its route", async () => {
+  expect(await post("/stream-of-rows")).toBe("500");
+  await until(() => logged.some(({ err }) => err?.message.includes("must be of type string")));
+  expect(logged.filter(({ err }) => err).map(({ place }) => place?.startsWith(APP))).toEqual([true]);
+});
+
+it("the log names a stream that is longer than its content-length, and none that fits", async () => {
+  expect(await post("/sized/6")).toBe("200");
+  await post("/sized/5").catch(() => null);
+  await until(() => logged.some(({ err }) => err));
+  expect(logged.filter(({ err }) => err).map(({ path }) => path)).toEqual(["/sized/5"]);
 });
 
 it.each(["/write-in-end", "/without-body"])("a request fails if its write without `await` does: %s", async (path) => {
