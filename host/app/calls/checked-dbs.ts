@@ -4,6 +4,7 @@
  */
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
+import { findObjectText } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { InnerPromises } from "./inner-promises.ts";
@@ -41,8 +42,6 @@ const MAX_TRACES = 100;
 const MAX_STATEMENTS = 1000;
 /** The text of a function that may leave statements to a promise has the first, and later the second. */
 const DEFERS = /\basync\b|\.then\(/;
-const OBJECT_TEXT = /\[object (?:Promise|Object)]/;
-const MAX_SEARCHED = 1000;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
@@ -205,13 +204,11 @@ export class CheckedDbs {
   }
 
   #lookForObjects(parameters: Values, callee: (...args: never[]) => unknown): void {
-    const text = parameters.find(
-      (one) => typeof one === "string" && one.length < MAX_SEARCHED && OBJECT_TEXT.test(one),
-    );
+    const reason = findObjectText(parameters);
     // Clients may send such texts for ever.
-    if (typeof text !== "string" || this.#objectTexts >= MAX_TRACES) return;
+    if (reason === null || this.#objectTexts >= MAX_TRACES) return;
     this.#objectTexts += 1;
-    this.#slips.objectText(text.includes("[object Promise]"), placeOfCall(traceCall(callee), null));
+    this.#slips.objectText(reason, placeOfCall(traceCall(callee), null));
   }
 
   /** Afterwards, because a wrong value is an error of its own. */

@@ -178,10 +178,7 @@ export class SlipLog {
     if (this.#isNew(place)) this.#log.warn({ call, place }, SOCKET_UNAWAITED);
   }
 
-  objectText(isPromise: boolean, place: string | null): void {
-    const reason = isPromise
-      ? "it has [object Promise]. Is an `await` missing?"
-      : "it has [object Object]. Is a field or JSON.stringify missing?";
+  objectText(reason: string, place: string | null): void {
     if (this.#isNew(place, OBJECT_IN_TEXT)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
   }
 

@@ -14,7 +14,7 @@ import {
 } from "./worker-messages.ts";
 import { DoubtfulKeys } from "../calls/doubtful-keys.ts";
 import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
-import { strayObject } from "../../store/sqlite/checked-parameters.ts";
+import { findObjectText, strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import { currentJob } from "./current-job.ts";
@@ -158,10 +158,11 @@ export class WorkerClient implements WorkerPool {
     return await this.#turns.run(() => this.#requests.send<Value>(call));
   }
 
-  /** SQLite takes NULL for them, and programs may rely on it. */
+  /** Finds values that are missing, or were objects. It only warns, because programs may rely on both. */
   #lookForValues(query: Query, callee: Callee | undefined): void {
     const [sql, ...parameters] = typeof query === "string" ? [query] : query;
-    const reason = this.#missing.find(sql, parameters);
+    const missing = this.#missing.find(sql, parameters);
+    const reason = missing ?? findObjectText(parameters);
     if (reason === null || this.#looks >= MAX_LOOKS) return;
     // The end of a job comes here a second time, when its line is no longer known.
     if (callee !== undefined) this.#early.add(sql);
@@ -169,9 +170,10 @@ export class WorkerClient implements WorkerPool {
     this.#looks += 1;
     const place = withLongStacks(() => placeOfCall(callee ? traceCall(callee) : null, new Error(reason)));
     const key = `${place} ${sql}`;
-    if (this.#told.has(key)) return;
+    // Hotspare's own statements store the errors of jobs, which may have such texts.
+    if (this.#told.has(key) || (missing === null && place === null)) return;
     this.#told.add(key);
-    this.#warn({ type: "missing", place, statement: sql.slice(0, MAX_LETTERS), reason });
+    this.#warn({ type: missing === null ? "object" : "missing", place, statement: sql.slice(0, MAX_LETTERS), reason });
   }
 }
 

@@ -12,7 +12,7 @@ export type WorkerNotice =
   | ({ readonly type: "job"; readonly reason: string | null } & CurrentJob)
   | ({ readonly type: "failed" } & JobFailure)
   | ({ readonly type: "unknown" } & UnknownJob)
-  | ({ readonly type: "missing" } & MissingValuesNotice)
+  | ({ readonly type: "missing" | "object" } & ValuesNotice)
   /** The function of the worker has returned without starting the jobs that its module defines. */
   | { readonly type: "idle"; readonly module: string }
   | ({ readonly type: "key" } & DoubtfulKey)
@@ -35,8 +35,8 @@ export interface UnknownJob {
   readonly known: readonly string[];
 }
 
-/** A statement of a worker or job got too few values. */
-interface MissingValuesNotice {
+/** A statement of a worker or job got too few values, or the text of an object. */
+interface ValuesNotice {
   /** `null`: the end of a job, which is written later, together with others. */
   readonly place: string | null;
   readonly statement: string;

@@ -170,7 +170,12 @@ const NOTICE = new MessageSchema(
       isLate: Type.Optional(Type.Literal(true)),
     }),
     Type.Object({ type: Type.Literal("unknown"), name: Type.String(), known: Type.Array(Type.String()) }),
-    Type.Object({ type: Type.Literal("missing"), place: textOrNull, statement: Type.String(), reason: Type.String() }),
+    Type.Object({
+      type: Type.Union([Type.Literal("missing"), Type.Literal("object")]),
+      place: textOrNull,
+      statement: Type.String(),
+      reason: Type.String(),
+    }),
     Type.Object({ type: Type.Literal("idle"), module: Type.String() }),
     Type.Object({ type: Type.Literal("key"), place: textOrNull, reason: Type.String() }),
     Type.Object({

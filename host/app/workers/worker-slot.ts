@@ -14,6 +14,7 @@ import {
   JOB_KEYLESS,
   JOB_UNAWAITED,
   KEY_DOUBTFUL,
+  OBJECT_IN_TEXT,
   STEP_RENAMED,
   VALUES_MISSING,
 } from "../calls/slip-log.ts";
@@ -156,9 +157,9 @@ export class AppWorkerSlot {
   }
 
   async #onNotice(from: AppWorkerProcess, notice: WorkerNotice): Promise<void> {
-    if (notice.type === "missing") {
+    if ("statement" in notice) {
       const { place, statement, reason } = notice;
-      return this.#log.warn({ place, statement, reason }, VALUES_MISSING);
+      return this.#log.warn({ place, statement, reason }, notice.type === "missing" ? VALUES_MISSING : OBJECT_IN_TEXT);
     }
     if (notice.type === "key") return this.#log.warn({ place: notice.place, reason: notice.reason }, KEY_DOUBTFUL);
     if (notice.type === "dropped")

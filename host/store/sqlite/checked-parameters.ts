@@ -131,3 +131,15 @@ function classOf(value: unknown): string {
   const name: unknown = (value as { readonly constructor?: { readonly name?: unknown } }).constructor?.name;
   return typeof name === "string" && name !== "" ? name : "Object";
 }
+
+const OBJECT_TEXT = /\[object (?:Promise|Object)]/;
+const MAX_SEARCHED = 1000;
+
+/** Finds what JavaScript makes of an object or a promise in a text. Returns the reason for the log; `null`: no value has such a text. */
+export function findObjectText(values: readonly unknown[]): string | null {
+  const text = values.find((one) => typeof one === "string" && one.length < MAX_SEARCHED && OBJECT_TEXT.test(one));
+  if (typeof text !== "string") return null;
+  return text.includes("[object Promise]")
+    ? "it has [object Promise]. Is an `await` missing?"
+    : "it has [object Object]. Is a field or JSON.stringify missing?";
+}

@@ -17,6 +17,7 @@ export default (async ({ pool, changes, number, count }) => {
   await ask(pool.read("local"));
   await ask(Promise.all(Array.from({ length: 200 }, () => pool.read("local", "select 1"))).then((all) => all.length));
   await pool.write(null, ["update item set price = ? where id = 9"]);
+  await pool.read("local", ["select ?", "Dear [object Promise]"]);
   const loop = changes[Symbol.asyncIterator]();
   await loop.next();
   const waiting = loop.next();
