@@ -15,8 +15,9 @@ import { DROP_STAGED, nextRecordOf, stageEntry, type StagedEntry } from "./opera
 import { RECORD_ENTRY, type SchemaEntry } from "./schema/schema-entries.ts";
 import { findViolation, violationsOf } from "./schema/schema-rules.ts";
 import type { SchemaView } from "./schema/schema-view.ts";
+import { findBrokenIndex, searchIndexesOf, type SearchIndexes } from "./schema/search-indexes.ts";
 import { PURGE_KEYS } from "./idempotency-keys.ts";
-import { isDamage, isLocalFailure } from "./sqlite/sqlite-errors.ts";
+import { INDEX_APART, isDamage, isIndexApart, isLocalFailure } from "./sqlite/sqlite-errors.ts";
 
 export interface RunBounds {
   /** Maximum size of the changes by the entries of one record, in bytes. */
@@ -47,14 +48,15 @@ export function runOperations(
   if (first?.type === "sql" && first.sql === staged?.sql) return goOn(connection, view, staged);
   const hasEntries = operations.some((operation) => operation.type === "sql" && !OWN_STATEMENTS.has(operation.sql));
   const known = new Set(hasEntries ? [...violationsOf(connection, bounds.writeVersion), ...flawsOf(view)] : []);
-  return runNew(connection, view, operations, { ...bounds, known, isWhole: hasEntries });
+  const searches = hasEntries ? searchIndexesOf(connection) : null;
+  return runNew(connection, view, operations, { ...bounds, known, searches });
 }
 
 interface NewBounds extends RunBounds {
   /** What the rules refuse in the schema before the operations. An earlier version accepted it. */
   readonly known: ReadonlySet<string>;
-  /** Whether no further entries follow. */
-  readonly isWhole: boolean;
+  /** The full-text indexes before the operations; `null`: these have no entries, or further entries follow. */
+  readonly searches: SearchIndexes | null;
 }
 
 /** What the triggers of full-text tables and R-Trees lack. */
@@ -73,12 +75,13 @@ function runNew(
   operations: readonly Operation[],
   bounds: NewBounds,
 ): RunResult {
-  const { maxBytes, writeVersion, known, isWhole } = bounds;
+  const { maxBytes, writeVersion, known, searches } = bounds;
   const published: Operation[] = [];
   /** The entry that caused each flaw. */
   const causes = new Map<string, string>();
   let roomBytes = maxBytes;
   let isRepeated = false;
+  let lastId = "";
   for (const [index, operation] of operations.entries()) {
     if (operation.type !== "sql" || OWN_STATEMENTS.has(operation.sql)) {
       runOwn(connection, view, operation);
@@ -94,7 +97,7 @@ function runNew(
     if (bytesOf(changes) > roomBytes) {
       beginAnew(connection, view);
       // The entry begins the next record, or takes several.
-      if (index > 0) return runNew(connection, view, operations.slice(0, index), { ...bounds, isWhole: false });
+      if (index > 0) return runNew(connection, view, operations.slice(0, index), { ...bounds, searches: null });
       if (writeVersion >= RICH_SCHEMA_FORMAT) {
         const complete = [...changes, ...operations.slice(1, 2)];
         return goOn(connection, view, stageEntry(entry.sql, complete, Math.min(maxBytes, PART_BYTES)));
@@ -104,11 +107,15 @@ function runNew(
     }
     roomBytes -= bytesOf(changes);
     published.push(...changes);
+    lastId = entry.id;
     for (const flaw of flawsOf(view)) causes.set(flaw, causes.get(flaw) ?? entry.id);
   }
   // A later entry may add what an earlier one lacks, so that an application can repair entries that it must not change.
-  const flaw = isWhole ? flawsOf(view).find((reason) => !known.has(reason)) : undefined;
-  if (flaw !== undefined) throw new HotspareError("HS_SCHEMA_REFUSED", { id: causes.get(flaw) ?? "", reason: flaw });
+  const flaw =
+    searches &&
+    (flawsOf(view).find((reason) => !known.has(reason)) ??
+      (isRepeated ? null : findBrokenIndex(searches, searchIndexesOf(connection))));
+  if (flaw !== null) throw new HotspareError("HS_SCHEMA_REFUSED", { id: causes.get(flaw) ?? lastId, reason: flaw });
   return { published, staged: null };
 }
 
@@ -147,7 +154,7 @@ function judged(
     return view.countsIds ? [...changes, countersOf(connection)] : changes;
   } catch (error) {
     if (isHotspareError(error) || isLocalFailure(error) || isDamage(error)) throw error;
-    const found = connection.authorizer.refusal ?? reasonOf(error);
+    const found = isIndexApart(error) ? INDEX_APART : (connection.authorizer.refusal ?? reasonOf(error));
     // Users cannot correct the entries that Hotspare exports.
     const reason = id.startsWith("hotspare-") && found.endsWith("already exists") ? `${found}. ${RENAME}` : found;
     throw new HotspareError("HS_SCHEMA_REFUSED", { id, reason }, { cause: error });

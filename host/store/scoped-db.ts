@@ -11,7 +11,14 @@ import { withLongStacks } from "../../shared/runtime/application-place.ts";
 import type { SqliteConnection } from "./sqlite/connection.ts";
 import type { AuthorizerMode } from "./sqlite/authorizer.ts";
 import { toSafeIntegers } from "./sqlite/to-safe-integers.ts";
-import { isDamage, isLocalFailure, isNumberOverflow, leavesIndexApart } from "./sqlite/sqlite-errors.ts";
+import {
+  INDEX_APART,
+  isDamage,
+  isIndexApart,
+  isLocalFailure,
+  isNumberOverflow,
+  leavesIndexApart,
+} from "./sqlite/sqlite-errors.ts";
 import { bareSql } from "./sqlite/sql-tokens.ts";
 import { checkedParameters, explainExtraValues, sizeOfParameters } from "./sqlite/checked-parameters.ts";
 import { explainMissingName } from "./sqlite/explain-missing-name.ts";
@@ -31,6 +38,8 @@ export class ScopedDb {
   failure: unknown = null;
   /** An error that left an index without a row's entries, even if the function caught it: the whole write is undone. */
   spoiled: unknown = null;
+  /** An error of a full-text index, even if the function caught it: only the end of the transaction surely undoes its work. */
+  indexError: Error | null = null;
 
   constructor(connection: SqliteConnection, use: DbAccess) {
     this.#connection = connection;
@@ -178,6 +187,11 @@ export class ScopedDb {
   #explain(error: unknown, sql: string): unknown {
     explainExtraValues(error, sql);
     if (isLocalFailure(error) || isDamage(error)) this.failure = error;
+    if (isIndexApart(error)) {
+      // SQLite's own words suggest a damaged disk.
+      error.message = `${INDEX_APART}. SQLite says: ${error.message}`;
+      this.indexError = error;
+    }
     const reason = this.#connection.authorizer.refusal;
     if (reason !== null) return new HotspareError("HS_WRITE_DENIED", { reason }, { cause: error });
     explainMissingName(error, sql, this.#connection.database);

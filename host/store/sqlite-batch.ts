@@ -168,6 +168,7 @@ export class SqliteBatch implements Batch {
     const called = this.#call(write, scopedDb);
     // Even if the function caught the failure: SQLite's state after it is not reliable.
     if (scopedDb.failure !== null) throw scopedDb.failure;
+    if (scopedDb.indexError !== null) return { type: "ended", error: scopedDb.indexError };
     // Even if the function caught the error that ended the transaction.
     if (!connection.database.isTransaction) return { type: "ended", error: called.error ?? transactionEndedError() };
     if (called.result === null || scopedDb.spoiled !== null) {

@@ -25,6 +25,7 @@ const LOCAL: ReadonlySet<number> = new Set([
 ]);
 const CONSTRAINT = 19;
 const WRONG_TYPE = 3091;
+const CORRUPT_VTAB = 267;
 const DAMAGE: ReadonlySet<number> = new Set([RESULT.corrupt, RESULT.notADatabase]);
 
 /**
@@ -43,7 +44,13 @@ export const isFull = (error: unknown): boolean => resultOf(error) === RESULT.fu
 export const isConstraint = (error: unknown): boolean => resultOf(error) === CONSTRAINT;
 
 /** Returns whether the file is damaged or not a database. */
-export const isDamage = (error: unknown): boolean => DAMAGE.has(resultOf(error));
+export const isDamage = (error: unknown): boolean => DAMAGE.has(resultOf(error)) && !isIndexApart(error);
+
+/** Returns whether a full-text index does not match its table. An application can cause that, and then on every host. */
+export const isIndexApart = (error: unknown): error is Error => codeOf(error) === CORRUPT_VTAB;
+
+export const INDEX_APART =
+  "a full-text index does not match its table, as after `replace` or without `rebuild`. Add a schema entry such as insert into search (search) values ('rebuild')";
 
 /** Returns whether an integer beyond 2^53 was read as a number. */
 export const isNumberOverflow = (error: unknown): boolean =>

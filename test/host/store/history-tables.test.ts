@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
 import type { SqliteStore } from "../../../host/store/sqlite-store.ts";
-import { hashOf, Replicas, thrownBy, valueOf } from "./replicas.ts";
+import { errorOf, hashOf, Replicas, thrownBy, valueOf } from "./replicas.ts";
 
 /** Returns a pool in which an earlier version has created `sql`. */
 function pool(...sql: readonly string[]): Replicas {
@@ -285,5 +285,59 @@ describe("a new schema with a full-text table", () => {
     using replicas = pool(NOTES, SEARCH, INSERT);
     replicas.migrate(entries("create table other (id integer primary key)", UPDATE));
     expect(replicas.primary.schema).toEqual(["e0", "e1"]);
+  });
+});
+
+describe("a full-text index that does not match its table", () => {
+  const entries = (...sql: readonly string[]): SchemaEntry[] => sql.map((text, at) => ({ id: `e${at}`, sql: text }));
+  const TRIGGERS = [INSERT, UPDATE, DELETE].join("; ");
+  const REBUILD = "insert into search (search) values ('rebuild')";
+  const COPY = `${NOTES.replace("notes", "next")}; insert into next select * from notes; drop table notes; alter table next rename to notes`;
+
+  it.each([
+    ["lets it through", (db: Db) => db.exec("update notes set body = 'plum' where id = 1")],
+    ["catches it", (db: Db) => void thrownBy(() => db.exec("delete from notes where id = 1"))],
+  ])("fails only the write that meets it, which %s, and ends no host", (_, run) => {
+    using replicas = pool(NOTES, TWO, SEARCH, TRIGGERS, "create table other (id integer primary key)");
+    const add = (id: number) => ({ key: null, run: (db: Db) => db.exec(`insert into other values (${id})`) });
+    const [before, culprit, after] = replicas.batch(add(1), { key: null, run }, add(2));
+    expect([before?.type, after?.type]).toEqual(["settled", "settled"]);
+    expect(errorOf(culprit).message).toMatch(/^a full-text index does not match its table.*'rebuild'/);
+    expectRows(replicas, "select id from other union all select body from notes", ["1", "2", "apple", "pear"]);
+    const change = entries("update notes set body = 'plum'");
+    expect(thrownBy(() => replicas.migrate(change))).toMatchObject({ code: "HS_SCHEMA_REFUSED" });
+    replicas.migrate(entries(REBUILD));
+    commit(replicas, "update notes set body = 'plum' where id = 1");
+    expectRows(replicas, find("plum"), ["1"]);
+  });
+
+  it("is refused if an entry adds it to a table with rows, until one rebuilds it", () => {
+    using replicas = pool(NOTES, TWO);
+    const index = `${SEARCH}; ${TRIGGERS}`;
+    expect(thrownBy(() => replicas.migrate(entries(index))).message).toMatch(/e0: .*does not have its rows.*rebuild/);
+    replicas.migrate(entries(index, REBUILD));
+    expectRows(replicas, find("apple"), ["1"]);
+  });
+
+  it("is refused if an entry drops its triggers with their table, until one makes them again", () => {
+    using replicas = pool(NOTES, SEARCH, TRIGGERS, TWO);
+    expect(thrownBy(() => replicas.migrate(entries(COPY))).message).toContain("no trigger writes search any more");
+    replicas.migrate(entries(COPY, TRIGGERS));
+    commit(replicas, "delete from notes where id = 1");
+    expectRows(replicas, find("apple OR pear"), ["2"]);
+  });
+
+  it.each([
+    ["takes only some rows", [NOTES, TWO], `${SEARCH}; ${TRIGGERS.replaceAll(" begin", " when 0 begin")}`],
+    ["was there before", [NOTES, TWO, SEARCH, TRIGGERS], "create table other (id integer primary key)"],
+    [
+      "begins together with its table",
+      ["create table other (id integer primary key)"],
+      [NOTES, TWO, SEARCH, TRIGGERS].join("; "),
+    ],
+  ])("is accepted if it %s", (_, before, sql) => {
+    using replicas = pool(...before);
+    replicas.migrate(entries(sql));
+    expect(replicas.primary.schema).toEqual(["e0"]);
   });
 });
