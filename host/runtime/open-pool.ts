@@ -43,6 +43,9 @@ import type { AppWorkers } from "../app/workers/app-workers.ts";
 import { handleWorkerCall } from "../app/workers/handle-worker-call.ts";
 import { MAX_RELAYED_LETTERS, readCall, writeText } from "../app/workers/worker-call-text.ts";
 
+/** What proxies give as the cause of their order if the main thread of the primary hangs, or the thread of the pool. */
+const HUNG = /^(?:pool )?hung\b/;
+
 export class OpenedPool {
   readonly id: PoolId;
   readonly replica: Replica;
@@ -52,6 +55,8 @@ export class OpenedPool {
   readonly server: AppServer;
   readonly #dependencies: PoolDependencies;
   readonly #hooks: RoleHooks;
+  /** Why this host has last begun to take the pool over. */
+  #orderCause = "";
   readonly #workers: AppWorkers | null;
   readonly #schedules: PoolSchedules | null;
   readonly #runner: ProgramRunner | null;
@@ -127,6 +132,10 @@ export class OpenedPool {
     this.#relayed = new AppPool(replica, log.child({ pool: config.id }), null);
     this.#relayed.open();
     replica.appWrites = server.failedWrites;
+    replica.on("role", () => {
+      const { phase } = replica.state;
+      if (phase.type === "taking-over") this.#orderCause = phase.takeover.order.cause;
+    });
     replica.filesReport = () => filesReport(components.files);
     const task = runner ?? workers;
     if (task !== null) replica.attachPrimaryTask(task);
@@ -169,7 +178,8 @@ export class OpenedPool {
     const stopCounting = this.#hasJobs ? countJobs(this.replica, clock, () => this.#rests) : () => undefined;
     const isShared = this.#hasJobs && this.#config.workers.on === "all";
     const deposed = (): string | null => this.#deposed;
-    const keeper = this.#hasJobs ? new JobKeeper({ access: this.replica, isShared, deposed, clock }) : null;
+    const hangs = { host: () => (HUNG.test(this.#orderCause) ? this.#deposed : null), log: this.#log };
+    const keeper = this.#hasJobs ? new JobKeeper({ access: this.replica, isShared, deposed, hangs, clock }) : null;
     const stopBeats = isShared && this.#workers !== null ? beatForWorkers(this.#workers, clock) : () => undefined;
     this.#stopBackground = () => {
       notifier?.stop();

@@ -29,6 +29,7 @@ import {
   WRITE_KEYLESS,
   WRITE_NESTED,
 } from "../../../host/app/calls/slip-log.ts";
+import { JOB_HUNG } from "../../../host/app/jobs/job-keeper.ts";
 import { OWN_CODE } from "../../../host/app/calls/pool-calls.ts";
 import { THREAD_BUSY } from "../../../host/app/calls/busy-thread.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
@@ -230,6 +231,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     },
     "a job ended the process of its worker": (fields) =>
       mistake(`job ${text(fields["job"])} (${text(fields["id"])}) ended the process of its worker`, fields),
+    [JOB_HUNG]: (fields) =>
+      mistake(`job ${text(fields["job"])} (${text(fields["id"])}) ran while the last primary hung`, fields),
     [SLIP_FAILED]: (fields) => {
       const { call, method } = fields;
       // In a timer or listener nobody waits for the function around it.

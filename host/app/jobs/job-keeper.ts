@@ -4,6 +4,7 @@
  */
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import { isHotspareError } from "../../../shared/errors.ts";
+import type { Log } from "../../../shared/log.ts";
 import { News } from "./news.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 import type { SchemaEntry } from "../../store/schema/schema-entries.ts";
@@ -15,7 +16,7 @@ import { jobTables } from "./tables/job-tables.ts";
 import { RepeatingTask } from "../../../shared/runtime/repeating-task.ts";
 import type { Query } from "../app-worker.ts";
 import type { AppWorkers } from "../workers/app-workers.ts";
-import { beat, FREED, hasRunning, workerText } from "./tables/job-statements.ts";
+import { beat, FREED, hasRunning, suspectHung, workerText } from "./tables/job-statements.ts";
 
 export interface JobKeeperOptions {
   readonly access: PoolAccess;
@@ -23,8 +24,18 @@ export interface JobKeeperOptions {
   readonly isShared: boolean;
   /** Returns the host that this one has replaced as primary because it was gone; `null`: the last one has handed the pool over. */
   readonly deposed: () => string | null;
+  /** Absent: no host is replaced because it hangs. */
+  readonly hangs?: {
+    /** Returns the host that this one has replaced for that reason; `null`: there was another one. */
+    readonly host: () => string | null;
+    readonly log: Pick<Log, "error">;
+  };
   readonly clock: Clock;
 }
+
+export const JOB_HUNG = "a job ran while the last primary hung";
+/** So many jobs are named after one takeover. */
+const MAX_NAMED = 5;
 
 /** One look covers the commits of this time. */
 const GAP_MS = 20;
@@ -50,6 +61,8 @@ export class JobKeeper {
   #steadySinceMs = Number.POSITIVE_INFINITY;
   /** A host whose jobs begin again at once; `null`: none. */
   #deposed: string | null = null;
+  /** A host whose jobs become suspects; `null`: none. */
+  #hung: string | null = null;
 
   constructor(options: JobKeeperOptions) {
     const { access, clock } = options;
@@ -75,7 +88,8 @@ export class JobKeeper {
   }
 
   #began(): void {
-    const { isShared, deposed } = this.#options;
+    const { isShared, deposed, hangs } = this.#options;
+    this.#hung = hangs?.host() ?? null;
     this.#deposed = isShared ? deposed() : null;
     this.#news.tell();
   }
@@ -94,8 +108,10 @@ export class JobKeeper {
     try {
       const dueMs = await access.read({ type: "local" }, (db) => this.#dueMs(db));
       if (dueMs > 0) return dueMs;
-      await access.write({ key: null, run: (db, commit) => this.#act(db, commit) });
-      this.#deposed = null;
+      let suspects: readonly Row[] = [];
+      await access.write({ key: null, run: (db, commit) => void (suspects = this.#act(db, commit)) });
+      this.#name(suspects);
+      [this.#deposed, this.#hung] = [null, null];
       return 0;
     } catch (error) {
       if (!isHotspareError(error)) throw error;
@@ -106,7 +122,7 @@ export class JobKeeper {
   #dueMs(db: Db): number {
     const { access, isShared } = this.#options;
     if (db.prepare(HAS_JOBS).get() === undefined) return Infinity;
-    if (this.#deposed !== null) return 0;
+    if (this.#deposed !== null || this.#hung !== null) return 0;
     const [text, ...parameters] = callInRead(db, nextDue(isShared ? SILENT_MS - this.#steadyMs : null), access);
     return Number(db.prepare(text).get(...parameters)?.["ms"] ?? Infinity);
   }
@@ -117,11 +133,22 @@ export class JobKeeper {
     return nowMs - this.#committedMs > OUTAGE_MS ? 0 : nowMs - this.#steadySinceMs;
   }
 
-  #act(db: Db, commit: Commit): void {
+  /** Returns the jobs that have become suspects. */
+  #act(db: Db, commit: Commit): readonly Row[] {
+    const suspects = this.#hung === null ? [] : runInCommit(db, suspectHung(this.#hung), commit);
     const isSteady = this.#options.isShared && this.#steadyMs >= SILENT_MS;
     const silent = freeSilent(isSteady, this.#deposed);
     const queries = [silent, wakeLater, freeUnreported, purge, forgetWorkers];
     for (const query of queries) runInCommit(db, query, commit);
+    return suspects;
+  }
+
+  #name(suspects: readonly Row[]): void {
+    for (const { id, name, state } of suspects.slice(0, MAX_NAMED)) {
+      const next = state === "failed" ? "It is set aside" : "It runs again";
+      const reason = `one of its SQL statements may take too long. ${next}`;
+      this.#options.hangs?.log.error({ job: name, id, reason }, JOB_HUNG);
+    }
   }
 }
 

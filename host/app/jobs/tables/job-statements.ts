@@ -310,6 +310,24 @@ export const freeAtStart = (name: WorkerName, isShared: boolean, lastEnd: LastEn
   workerText(name),
 ];
 
+const HUNG = "its host hung while it ran, perhaps in one of its SQL statements";
+
+/**
+ * Suspects the jobs of a primary that was replaced because it hung, like those of a process that has ended. Their statements run
+ * in the host, and nothing can interrupt one, so the same job would hang each next primary.
+ */
+export const suspectHung = (host: string): Query => [
+  `update jobs set
+     crashes = crashes + 1, error = '${HUNG}', worker = null,
+     state = iif(others = 0 and crashes + 1 >= ${MAX_CRASHES}, 'failed', 'alone'),
+     ended_ms = iif(others = 0 and crashes + 1 >= ${MAX_CRASHES}, ${JOB_TIME}, null)
+   from (select count(*) - 1 as others from jobs where state = 'running' and until_ms is null and instr(worker, ?) > 0)
+   where state = 'running' and until_ms is null and instr(worker, ?) > 0
+   returning id, name, state`,
+  `@${host}:`,
+  `@${host}:`,
+];
+
 /** Larger data of a job is read when the job begins. */
 const SMALL_LETTERS = 16_384;
 
