@@ -44,7 +44,7 @@ const WALL_CLOCK: Readonly<Record<string, string>> = {
   "host/runtime/load-app.ts": "whether a deployment copies the application just now, for the exit code",
   "host/program/process/program-failures.ts": "when the program failed, shown to people",
   "host/program/process/program-health.ts": "when somebody changed the data, shown to people",
-  "host/hooks/role-hooks.ts": "when something happened, for people",
+  "host/hooks/hook-calls.ts": "when something happened, for people",
   "host/hooks/call-hook.ts": "signatures",
   "host/node/balancer.ts": "when a maintenance ends, on which no safety rests",
   "host/operations/successor-finder.ts": "a time stamp for comparing clocks",

@@ -26,11 +26,13 @@ export interface HookCallsOptions {
 const STOP_MS = 5000;
 
 export class HookCalls {
+  readonly #pool: PoolId;
   readonly #options: HookCallsOptions;
   readonly #queues: ReadonlyMap<HookConfig, HookQueue>;
   readonly #abort = new AbortController();
 
   constructor(pool: PoolId, options: HookCallsOptions) {
+    this.#pool = pool;
     this.#options = options;
     const hooks = options.config.hooks.filter(({ pools }) => pools === null || pools.includes(pool));
     this.#queues = new Map(hooks.map((hook) => [hook, this.#newQueue(hook)]));
@@ -42,6 +44,12 @@ export class HookCalls {
 
   of(moment: HookMoment): readonly HookConfig[] {
     return this.#options.rests() ? [] : [...this.#queues.keys()].filter(({ on }) => on.includes(moment));
+  }
+
+  /** Completes an event that happens now. */
+  event({ event, host, ...parts }: Omit<HookEvent, "cluster" | "pool" | "atMs">): HookEvent {
+    const { config, clock } = this.#options;
+    return { event, cluster: config.cluster, host, pool: this.#pool, ...parts, atMs: clock.wallMs() };
   }
 
   /** Tells the hooks of the event in the background. */

@@ -66,11 +66,10 @@ export class LostThreadHooks {
   }
 
   #fence(pool: PoolId, { epoch }: Term, cause: string): void {
-    const { self, config, clock, log } = this.#options;
+    const { self, log } = this.#options;
     this.#terms.delete(pool);
     const calls = this.#calls.get(pool) ?? new HookCalls(pool, { ...this.#options, log: log.child({ pool }) });
     this.#calls.set(pool, calls);
-    const place = { cluster: config.cluster, host: self, pool, epoch };
-    calls.queue({ event: "fenced", ...place, previous: self, successor: null, cause, by: "", atMs: clock.wallMs() });
+    calls.queue(calls.event({ event: "fenced", host: self, epoch, previous: self, successor: null, cause, by: "" }));
   }
 }

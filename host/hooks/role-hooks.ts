@@ -162,17 +162,14 @@ export class RoleHooks {
   }
 
   #event(event: HookMoment, parts: Pick<HookEvent, "successor" | "cause" | "by">): HookEvent {
-    const { self, config, pool, clock } = this.#options;
+    const { self, pool } = this.#options;
     const served = event === "before-handover" || this.#lastNotified === "primary";
-    return {
+    return this.#calls.event({
       event,
-      cluster: config.cluster,
       host: self,
-      pool: pool.id,
       epoch: pool.state.newestFence?.epoch ?? null,
       previous: event === "primary" ? (pool.receiptDraft.previous?.owner ?? null) : served ? self : null,
       ...parts,
-      atMs: clock.wallMs(),
-    };
+    });
   }
 }
