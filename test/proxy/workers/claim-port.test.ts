@@ -13,7 +13,8 @@ it("a port that is looked at never listens: its first clients would be reset", a
   const listen = vi.spyOn(Server.prototype, "listen");
   onTestFinished(() => listen.mockRestore());
   await (await claimPort({ host: HOST, port }, OWN)).release();
-  expect(listen).not.toHaveBeenCalled();
+  // The reservation is no port.
+  expect(listen.mock.calls).toEqual([[{ path: `\0hotspare ${HOST}:${port}`, exclusive: true }]]);
 });
 
 it("a port that another program shares with its own processes is taken", async () => {
