@@ -20,7 +20,8 @@ import { KeyRing } from "../shared/signature/key-ring.ts";
 import { watchNetworks } from "../shared/tls/tls-watch.ts";
 import { systemClock } from "../shared/system-clock.ts";
 import type { LoadedApp } from "./app/app.ts";
-import { startHost, type RunningHost } from "./host.ts";
+import { startHost } from "./host.ts";
+import type { RunningHost } from "./running-host.ts";
 import { openHostNetworks } from "./platform/system-networks.ts";
 import { systemPlatform } from "./platform/system-platform.ts";
 

@@ -37,7 +37,6 @@ import { awaitVault } from "./vault/await-vault.ts";
 import type { PoolScheduler } from "./runtime/pool-scheduler.ts";
 import { requireSoleHost } from "./node/sole-host.ts";
 import { Operations } from "./node/host-operations.ts";
-import type { Replica } from "./replica/replica.ts";
 import {
   bucketRestOf,
   probeIntervalMs,
@@ -49,11 +48,10 @@ import { VaultSpaceMonitor } from "./node/vault-space-monitor.ts";
 import { JournalRelief } from "./housekeeping/journal-relief.ts";
 import { TempFileSweeper } from "./node/temp-file-sweeper.ts";
 import { UnconfiguredPoolWatch } from "./node/unconfigured-pool-watch.ts";
-import type { Address } from "../shared/net/address.ts";
 import { requireOwnVault } from "../shared/formats/vault-home.ts";
-import type { PoolReport } from "../shared/wire/reports.ts";
 import { LostThreadHooks } from "./hooks/lost-thread-hooks.ts";
 import { stallMsOf } from "./hooks/role-hooks.ts";
+import type { RunningHost } from "./running-host.ts";
 
 export interface HostOptions {
   readonly config: Config;
@@ -73,22 +71,6 @@ export interface HostOptions {
   readonly waitsForVault?: boolean;
   /** Where it runs, for people. With it, a host refuses to start while another one with its id lives. */
   readonly place?: string;
-}
-
-export interface RunningHost {
-  readonly id: NodeId;
-  /** Addresses on which it listens, with the actual ports where the configuration says 0. */
-  readonly addresses: { readonly listen: Address; readonly control: Address };
-  /** Logs that it listens. A script may answer that line with a signal, so the process must handle signals by then. */
-  announce(): void;
-  /** Pools that run on the main thread now. */
-  readonly pools: readonly Replica[];
-  /** Returns the reports of all pools, also of those in other threads. */
-  reports(): readonly PoolReport[];
-  /** Uses another configuration from now on. Settings that need a restart must be unchanged. */
-  configure(status: ConfigStatus): void;
-  /** Hands over the pools that it serves, lets requests finish for a bounded time, and closes everything. Idempotent. */
-  stop(): Promise<void>;
 }
 
 /** Closes one started part. They run in reverse order. */

@@ -9,7 +9,7 @@ import type { Random } from "../shared/random.ts";
 import type { Decisions } from "../shared/formats/revisions/decisions.ts";
 import type { NodeSockets } from "../shared/net/sockets.ts";
 import type { CertificateConcern } from "../shared/wire/message-fields.ts";
-import type { AddressParts } from "./addresses/address-keeper.ts";
+import type { AddressParts } from "./addresses/address-parts.ts";
 import type { CertificateParts } from "./certificates/certificate-keeper.ts";
 import type { AdminActions } from "./admin/admin.ts";
 import type { NotifierNetwork } from "./notify/notifier.ts";

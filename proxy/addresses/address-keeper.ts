@@ -2,9 +2,7 @@
  * The shell around `proxy/core/addresses/`: exchanges beats with the other proxies, and tells the helper which floating
  * addresses this machine has. Without addresses in the configuration it opens nothing and has no timer.
  */
-import type { Socket } from "node:net";
 import { sleep, type Cancel } from "../../shared/clock.ts";
-import type { Env } from "../../shared/config/env-substitution.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
 import { floatingAddresses, type OwnedAddress } from "../../shared/config/floating-addresses.ts";
 import { deadline } from "../../shared/deadline.ts";
@@ -12,8 +10,6 @@ import { reasonOf } from "../../shared/errors.ts";
 import type { BootId, NodeId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
-import type { Datagrams } from "../../shared/net/datagrams.ts";
-import type { KeyRing } from "../../shared/signature/key-ring.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import {
   holderRulesOf,
@@ -52,19 +48,8 @@ import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
 import { ContinuedService, type ContinuedServiceOptions } from "./continued-service.ts";
 import { OVERLAP_MS, type KeeperSnapshot, type SendSnapshot } from "./keeper-snapshot.ts";
-import { SharedAddresses, type SharedAddressesOptions } from "./shared-addresses.ts";
-
-/** What floating addresses need from outside. */
-export interface AddressParts extends Pick<SharedAddressesOptions, "hasConnections"> {
-  readonly datagrams: Datagrams;
-  readonly keys: Pick<KeyRing, "signing" | "accepted">;
-  /** Connects to the address helper of this machine. */
-  readonly dialHelper: () => Socket;
-  /** For commands that move addresses. */
-  readonly env: Env;
-  /** Returns the hardware address of an interface of this machine; `null`: it has none. */
-  readonly hardwareOf: (name: string) => string | null;
-}
+import { SharedAddresses } from "./shared-addresses.ts";
+import type { AddressParts } from "./address-parts.ts";
 
 export interface AddressKeeperOptions extends AddressParts, ContinuedServiceOptions {
   readonly self: NodeId;
