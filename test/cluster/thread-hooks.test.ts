@@ -30,8 +30,10 @@ beforeEach(async () => {
   nodes = await Nodes.make({ hosts: 2, proxies: 1, extra: EXTRA });
   writeFileSync(fileOf("app.mjs"), appIn(nodes.folder));
   nodes.startAll();
-  await until(async () => (await nodes.status().catch(() => null))?.pools[0]?.standbys.length === 1);
-  await until(async () => serving() === (await nodes.primary()));
+  const primary = await nodes.served();
+  // Before that the first host itself is a standby, and the other one may not have loaded the application.
+  await until(async () => (await nodes.status()).pools[0]?.standbys.length === 1);
+  await until(() => serving() === primary);
 });
 afterEach(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
 
