@@ -59,7 +59,6 @@ export class RoleHooks {
     this.#unlisten = this.#options.pool.on("role", () => this.#onRole());
     this.#onRole("the host starts");
     const { clock } = this.#options;
-    this.#lookedMs = clock.monotonicMs();
     if (!this.#calls.isEmpty)
       this.#watch = new RepeatingTask({ clock, gapMs: LOOK_MS, work: (signal) => this.#look(signal) });
   }
@@ -129,7 +128,6 @@ export class RoleHooks {
     }
     if (!this.#isInDoubt || isCutOff()) return;
     const isPrimary = await pool.read({ type: "linearizable" }, () => true).catch(() => false);
-    this.#lookedMs = clock.monotonicMs();
     if (!isPrimary || signal.aborted) return;
     this.#isInDoubt = false;
     this.#onRole();
@@ -140,6 +138,8 @@ export class RoleHooks {
     if (this.#lastNotified === "primary" && role !== "fenced") this.#queue("fenced", cause);
     this.#queue(role, cause);
     this.#lastNotified = role;
+    // A stall before this role, as in a long schema entry, casts no doubt on it.
+    this.#lookedMs = this.#options.clock.monotonicMs();
   }
 
   #queue(role: NotifiedRole, cause: string): void {

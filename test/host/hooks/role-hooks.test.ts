@@ -5,7 +5,7 @@ import { SuccessorFinder } from "../../../host/operations/successor-finder.ts";
 import type { PeerClient, PeerResult } from "../../../shared/wire/transport/peer-client.ts";
 import type { CallHook, HookCall, HookOutcome } from "../../../host/hooks/hook-call.ts";
 import type { HookEvent } from "../../../host/hooks/hook-event.ts";
-import { RoleHooks } from "../../../host/hooks/role-hooks.ts";
+import { RoleHooks, type RoleHooksOptions } from "../../../host/hooks/role-hooks.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import type { HookConfig } from "../../../shared/config/settings/config.ts";
 import type { HookMoment } from "../../../shared/config/settings/hook-settings.ts";
@@ -67,7 +67,12 @@ async function start(host: string, hooks: readonly HookConfig[], first = false):
   return pool;
 }
 
-function hooksOf(pool: Replica, host: string, hooks: readonly HookConfig[]): RoleHooks {
+function hooksOf(
+  pool: Replica,
+  host: string,
+  hooks: readonly HookConfig[],
+  more: Partial<RoleHooksOptions> = {},
+): RoleHooks {
   const config = { file: "/etc/hotspare.yaml", cluster: "shop", secret: { env: "KEY" }, hooks };
   const options = {
     call,
@@ -77,7 +82,14 @@ function hooksOf(pool: Replica, host: string, hooks: readonly HookConfig[]): Rol
     random: systemRandom,
     log: silentLog,
   };
-  const made = new RoleHooks({ self: parseNodeId(host), config, pool, isCutOff: () => cutOff === host, ...options });
+  const made = new RoleHooks({
+    self: parseNodeId(host),
+    config,
+    pool,
+    isCutOff: () => cutOff === host,
+    ...options,
+    ...more,
+  });
   hooked.push(made);
   return made;
 }
@@ -303,4 +315,25 @@ it("a primary without its vault calls fenced, and primary again if it still serv
   cutOff = null;
   await until(() => last() === "primary");
   expect(told.map(({ event }) => event)).toEqual(["fenced", "primary"]);
+});
+
+it("a thread that has stood still before it served, as in a long schema entry, calls no fenced", async () => {
+  const a = await start("host-a", [], true);
+  await until(() => a.serving);
+  const b = await cluster.start("host-b");
+  await until(() => b.fence !== null);
+  let [aheadMs, looks] = [0, 0];
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
+  const stallMs = (): number => {
+    looks += 1;
+    return LIMIT_MS;
+  };
+  // This listener runs before that of the hooks.
+  b.on("role", () => (aheadMs = b.state.phase.type === "primary" ? 2 * LIMIT_MS : aheadMs));
+  hooksOf(b, "host-b", [EVERY], { clock, stallMs }).start();
+  await cluster.promote(b);
+  await until(() => eventsOf("host-b").includes("primary"));
+  const before = looks;
+  await until(() => looks >= before + 2);
+  expect(eventsOf("host-b")).toEqual(["standby", "primary"]);
 });
