@@ -14,6 +14,7 @@ const LAYERS: readonly string[] = [
   "deploy/cli/diagnose/findings",
   "deploy/cli/import-export/undo",
   "deploy/cli/import-export",
+  "deploy/cli/import-export/source",
   "deploy/cli/backup",
   "deploy/cli/run",
   "deploy/cli/run/watch",

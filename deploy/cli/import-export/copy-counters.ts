@@ -3,7 +3,7 @@ import type { DatabaseSync } from "node:sqlite";
 import type { Operation } from "../../../shared/formats/journal/record.ts";
 import type { SqliteConnection } from "../../../host/store/sqlite/connection.ts";
 import { countersOf, judgeCounters } from "../../../host/store/operations/id-counters.ts";
-import type { SourceFile } from "./source-file.ts";
+import type { SourceFile } from "./source/source-file.ts";
 
 /**
  * Call it after the rows of `tables` were copied. `null`: the application has no such keys.

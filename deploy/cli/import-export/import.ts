@@ -34,10 +34,10 @@ import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machin
 import { leftOutTables } from "./match-tables.ts";
 import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";
-import { SourceFile } from "./source-file.ts";
+import { SourceFile } from "./source/source-file.ts";
 import { isAppPath } from "../init/chosen-app.ts";
-import { keepsRowids, MAY_DIFFER } from "./changed-meaning.ts";
-import { findProblems, suggestSchema, type SchemaProblem, type SuggestedEntry } from "./suggest-schema.ts";
+import { keepsRowids, MAY_DIFFER } from "./source/changed-meaning.ts";
+import { findProblems, suggestSchema, type SchemaProblem, type SuggestedEntry } from "./source/suggest-schema.ts";
 import { voidEntries } from "./void-entries.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { vaultPlace, withVault } from "../vault-reader/open-vault.ts";

@@ -5,9 +5,8 @@
 import type { DatabaseSync } from "node:sqlite";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { CARRIED_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
-import { searchSettings } from "./count-derived.ts";
 import { hasJobTime } from "./plain-database.ts";
-import { columnsOf, type SourceColumn, type SourceFile } from "./source-file.ts";
+import { columnsOf, hasHiddenRowid, type SourceColumn, type SourceFile } from "./source/source-file.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 
 export interface MatchedTable {
@@ -70,62 +69,6 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
   }
   if (problems.length > 0) throw source.refusal(problems.join("; "));
   return { tables, absent: own.filter((name) => !wanted.some((other) => same(other, name))), derived };
-}
-
-/** Returns a warning for each unique key and trigger that these tables have in the file, and not in the application. */
-export function lostRules({ database }: SourceFile, state: DatabaseSync, tables: readonly string[]): readonly string[] {
-  return tables.flatMap((table) => {
-    const [ownKeys, ownTriggers] = [uniqueKeysOf(state, table), triggersOf(state, table)];
-    const isKept = (key: readonly string[]): boolean => ownKeys.some((own) => own.every((name) => key.includes(name)));
-    const keys = uniqueKeysOf(database, table).filter((key) => !isKept(key));
-    const triggers = triggersOf(database, table).filter((name) => !ownTriggers.some((own) => same(own, name)));
-    return [...keys.map((key) => `unique key (${key.join(", ")})`), ...triggers.map((name) => `trigger ${name}`)].map(
-      (rule) =>
-        `Table ${table} of the file has the ${rule}, and the application lacks it. If new rows need it, add it as a new schema entry`,
-    );
-  });
-}
-
-/** Returns a warning for each setting of the file that the pool lacks. @param derived as in `Match` */
-export function lostSettings(
-  { database }: SourceFile,
-  state: DatabaseSync,
-  derived: readonly string[],
-): readonly string[] {
-  const searches = derived.flatMap((table) => {
-    const own = searchSettings(state, table);
-    const lost = searchSettings(database, table).filter((sql) => !own.includes(sql));
-    return lost.map(
-      (sql) => `The application lacks a setting of ${table} in the file. Add it as a new schema entry: ${sql}`,
-    );
-  });
-  const version = Number(database.prepare("pragma user_version").get()?.["user_version"]);
-  const lost = `The file has user_version ${version}, and a pool has none. If your migrations read it, make them schema entries`;
-  return version === 0 ? searches : [...searches, lost];
-}
-
-/** The primary key is one of them, but may have no index. */
-const uniqueKeysOf = (db: DatabaseSync, table: string): readonly (readonly string[])[] =>
-  db
-    .prepare(
-      `select json_group_array(lower(coalesce(c.name, 'an expression'))) as names
-       from pragma_index_list(:table) i, pragma_index_info(i.name) c where i."unique" and i.origin <> 'pk' group by i.name
-       union select json_group_array(lower(name)) from pragma_table_info(:table) where pk > 0 having count(*) > 0`,
-    )
-    .all({ table })
-    .map(({ names }) => JSON.parse(String(names)) as readonly string[]);
-
-const triggersOf = (db: DatabaseSync, table: string): readonly string[] =>
-  db
-    .prepare("select name from main.sqlite_schema where type = 'trigger' and tbl_name = ? collate nocase")
-    .all(table)
-    .map(({ name }) => String(name));
-
-/** Whether the table numbers its rows beside its own columns. */
-export function hasHiddenRowid({ database }: SourceFile, table: string): boolean {
-  const { wr = 1 } = database.prepare("select wr from pragma_table_list(?) where schema = 'main'").get(table) ?? {};
-  const keyIndex = database.prepare("select 1 from pragma_index_list(?) where origin = 'pk'").get(table);
-  return Number(wr) === 0 && (keyIndex !== undefined || columnsOf(database, table).every(({ pk }) => pk === 0));
 }
 
 function matchColumns(

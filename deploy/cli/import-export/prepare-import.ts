@@ -25,12 +25,13 @@ import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { openStore } from "../../../host/store/sqlite-store.ts";
 import { digestRows } from "../../../host/store/state-hash.ts";
 import { copyCounters } from "./copy-counters.ts";
-import { countDerived, digestTexts } from "./count-derived.ts";
+import { countDerived, digestTexts } from "./source/count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
-import { lostRules, lostSettings, matchTables, type MatchedTable } from "./match-tables.ts";
-import { findBrokenTrigger } from "./mend-triggers.ts";
-import type { SourceFile } from "./source-file.ts";
+import { lostRules, lostSettings } from "./source/lost-rules.ts";
+import { matchTables, type MatchedTable } from "./match-tables.ts";
+import { findBrokenTrigger } from "./source/mend-triggers.ts";
+import type { SourceFile } from "./source/source-file.ts";
 import { withoutDerived } from "../../../host/store/changes/without-derived.ts";
 
 export interface PrepareOptions {

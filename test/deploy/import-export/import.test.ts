@@ -17,7 +17,7 @@ import { MAIN } from "../../program.ts";
 import { until } from "../../until.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { prepareImport } from "../../../deploy/cli/import-export/prepare-import.ts";
-import { SourceFile } from "../../../deploy/cli/import-export/source-file.ts";
+import { SourceFile } from "../../../deploy/cli/import-export/source/source-file.ts";
 import { importMark } from "../../../host/store/import-mark.ts";
 import { RICH_SCHEMA_FORMAT } from "../../../shared/formats/journal/record-versions.ts";
 import { newestLsn, schema as SPACES } from "../../../host/spaces/tables/schema.ts";

@@ -1,7 +1,7 @@
 /** The suggested schema works as that of the file does, or the command says where it may not. */
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { SchemaProblem, SuggestedEntry } from "../../../deploy/cli/import-export/suggest-schema.ts";
+import type { SchemaProblem, SuggestedEntry } from "../../../deploy/cli/import-export/source/suggest-schema.ts";
 import { PoolOnDisk } from "./pool-on-disk.ts";
 import { makeApp, makeFile } from "./sample-files.ts";
 

@@ -1,6 +1,6 @@
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
-import { withSingleQuotes } from "../../../deploy/cli/import-export/single-quotes.ts";
+import { withSingleQuotes } from "../../../deploy/cli/import-export/source/single-quotes.ts";
 
 test("checks, views and triggers with strings in double quotes work in a pool, and names keep their quotes", () => {
   const database = new DatabaseSync(":memory:");

@@ -1,7 +1,7 @@
 /** Reads what a full-text table or an R-Tree has, to compare it. The application's triggers fill these tables, so they are not copied. */
 import type { DatabaseSync } from "node:sqlite";
-import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
-import { digestRows } from "../../../host/store/state-hash.ts";
+import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { digestRows } from "../../../../host/store/state-hash.ts";
 
 export function countDerived(database: DatabaseSync, table: string): number {
   // A full-text table without its own texts would return the row count of the table that has them.

@@ -1,5 +1,5 @@
 /** Finds views and triggers that still run with the suggested tables, but may give other results than in the file. Pure. */
-import { bareSql, foldName, withoutComments } from "../../../host/store/sqlite/sql-tokens.ts";
+import { bareSql, foldName, withoutComments } from "../../../../host/store/sqlite/sql-tokens.ts";
 import type { Definition } from "./source-file.ts";
 
 export interface ChangedTables {

@@ -6,12 +6,12 @@ import { closeSync, openSync, lstatSync, readSync, realpathSync, statSync } from
 import { DatabaseSync } from "node:sqlite";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
-import { HotspareError, reasonOf } from "../../../shared/errors.ts";
-import type { PoolId } from "../../../shared/ids.ts";
-import { missingCollation } from "../../../host/store/sqlite/sqlite-errors.ts";
-import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
-import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
-import { commandLine } from "../terminal/command-line.ts";
+import { HotspareError, reasonOf } from "../../../../shared/errors.ts";
+import type { PoolId } from "../../../../shared/ids.ts";
+import { missingCollation } from "../../../../host/store/sqlite/sqlite-errors.ts";
+import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { isSystemName } from "../../../../host/store/sqlite/system-names.ts";
+import { commandLine } from "../../terminal/command-line.ts";
 import { withSingleQuotes } from "./single-quotes.ts";
 
 export interface SourceColumn {
@@ -204,4 +204,11 @@ export const columnsOf = (database: DatabaseSync, table: string): readonly Sourc
 function stampOf(file: string): string {
   const { ino, size, mtimeMs } = statSync(file);
   return `${ino} ${size} ${mtimeMs}`;
+}
+
+/** Whether the table numbers its rows beside its own columns. */
+export function hasHiddenRowid({ database }: SourceFile, table: string): boolean {
+  const { wr = 1 } = database.prepare("select wr from pragma_table_list(?) where schema = 'main'").get(table) ?? {};
+  const keyIndex = database.prepare("select 1 from pragma_index_list(?) where origin = 'pk'").get(table);
+  return Number(wr) === 0 && (keyIndex !== undefined || columnsOf(database, table).every(({ pk }) => pk === 0));
 }

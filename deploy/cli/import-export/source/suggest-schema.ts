@@ -3,17 +3,17 @@
  * (`host/store/schema/schema-rules.ts`), and suggests replacements that those rules accept.
  */
 import { DatabaseSync } from "node:sqlite";
-import { reasonOf } from "../../../shared/errors.ts";
-import { SqliteConnection } from "../../../host/store/sqlite/connection.ts";
-import { derivedTablesOf, workOfTriggers } from "../../../host/store/schema/derived-tables.ts";
-import { historyTablesOf } from "../../../host/store/schema/history-tables.ts";
-import { findViolations } from "../../../host/store/schema/schema-rules.ts";
-import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { reasonOf } from "../../../../shared/errors.ts";
+import { SqliteConnection } from "../../../../host/store/sqlite/connection.ts";
+import { derivedTablesOf, workOfTriggers } from "../../../../host/store/schema/derived-tables.ts";
+import { historyTablesOf } from "../../../../host/store/schema/history-tables.ts";
+import { findViolations } from "../../../../host/store/schema/schema-rules.ts";
+import { foldName, quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { COLUMN_NAME, isColumn, partsOf } from "./column-text.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
 import { searchSettings } from "./count-derived.ts";
-import { hasHiddenRowid } from "./match-tables.ts";
 import { mendTriggers } from "./mend-triggers.ts";
-import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
+import { columnsOf, hasHiddenRowid, type Definition, type SourceFile } from "./source-file.ts";
 
 export interface SchemaProblem {
   readonly type: string;
@@ -341,8 +341,6 @@ function withStrictKey(sql: string, key: readonly string[], typeOf: (column: str
   return `${sql.slice(0, open + 1)}${fixed.join(",")}`;
 }
 
-const COLUMN_NAME = /^\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+)/;
-
 const withoutCollation = (part: string): string => part.replaceAll(/\s+collate\s+["`[]?\w+["`\]]?/gi, "");
 
 function strictColumn(part: string): string {
@@ -356,26 +354,4 @@ function strictColumn(part: string): string {
       binary,
     ) ?? [];
   return name === "" ? binary : `${name} not null${rest}`;
-}
-
-const isColumn = (part: string, name: string): boolean =>
-  [name, `"${name}"`, `\`${name}\``, `[${name}]`].some((form) =>
-    new RegExp(`^\\s*${escape(form)}(?![\\w"\`\\]])`, "i").test(part),
-  );
-
-const escape = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
-
-/** Splits at the commas between columns, not at those in parentheses, literals and quoted names. */
-function partsOf(text: string): readonly string[] {
-  const parts = [""];
-  let depth = 0;
-  for (const [token] of text.matchAll(
-    /--[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|[\s\S]/g,
-  )) {
-    if (token === "(") depth += 1;
-    if (token === ")") depth -= 1;
-    if (token === "," && depth === 0) parts.push("");
-    else parts.push(`${parts.pop() ?? ""}${token}`);
-  }
-  return parts;
 }

@@ -3,8 +3,8 @@
  * first write after the import would fail, and blame the statement of the application.
  */
 import { DatabaseSync } from "node:sqlite";
-import { reasonOf } from "../../../shared/errors.ts";
-import { bareSql, foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
+import { reasonOf } from "../../../../shared/errors.ts";
+import { bareSql, foldName, quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { columnsOf, type Definition, type SourceFile } from "./source-file.ts";
 import type { SchemaProblem } from "./suggest-schema.ts";
 

@@ -1,0 +1,25 @@
+/** Reads the definitions of columns in the text of `create table`, for what SQLite's catalogue does not show. Pure. */
+
+export const COLUMN_NAME = /^\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+)/;
+
+export const isColumn = (part: string, name: string): boolean =>
+  [name, `"${name}"`, `\`${name}\``, `[${name}]`].some((form) =>
+    new RegExp(`^\\s*${escape(form)}(?![\\w"\`\\]])`, "i").test(part),
+  );
+
+const escape = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
+
+/** Splits at the commas between columns, not at those in parentheses, literals and quoted names. */
+export function partsOf(text: string): readonly string[] {
+  const parts = [""];
+  let depth = 0;
+  for (const [token] of text.matchAll(
+    /--[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|[\s\S]/g,
+  )) {
+    if (token === "(") depth += 1;
+    if (token === ")") depth -= 1;
+    if (token === "," && depth === 0) parts.push("");
+    else parts.push(`${parts.pop() ?? ""}${token}`);
+  }
+  return parts;
+}
