@@ -186,3 +186,29 @@ it("import names the unique keys and triggers that the application lacks, and no
     expect.stringContaining("trigger guard"),
   ]);
 });
+
+it.each([
+  [
+    "none",
+    "mail text, state text, team integer",
+    ["COLLATE NOCASE for mail", "default 'new' for state", "(team) with ON DELETE CASCADE", "a CHECK"],
+  ],
+  [
+    "all",
+    "Mail TEXT COLLATE nocase, state text default ('new'), team integer, check (state != ''), foreign key (Team) references teams on delete cascade",
+    [],
+  ],
+])(
+  "import names the defaults, collations, foreign keys and checks that the application lacks, which has %s",
+  async (_, own, lost) => {
+    const create = (columns: string): string =>
+      `create table teams (id integer primary key); create table users (id integer primary key, ${columns})`;
+    const columns =
+      "mail text collate nocase, state text default 'new' check (state <> ''), team integer default null references teams (id) on delete cascade";
+    makeFile(pool.path("users.db"), create(columns));
+    makeApp(pool.path("app.mjs"), [{ id: "users", sql: create(own) }]);
+    const { code, err } = await importFile("users.db");
+    expect(code).toBe(0);
+    expect(err.split("\n").filter(Boolean)).toEqual(lost.map((text) => expect.stringContaining(text)));
+  },
+);

@@ -1,10 +1,11 @@
 /** Finds what the schema of the file has beside its rows, and that of the application lacks. The import only warns of it. */
 import type { DatabaseSync } from "node:sqlite";
-import { foldName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { bareSql, foldName, withoutComments } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { searchSettings } from "./count-derived.ts";
 import type { SourceFile } from "./source-file.ts";
+import { isColumn, partsOf } from "./column-text.ts";
 
-/** Returns a warning for each unique key and trigger that these tables have in the file, and not in the application. */
+/** Returns a warning for each rule, such as a unique key, default or trigger, that these tables have in the file, and not in the application. */
 export function lostRules({ database }: SourceFile, state: DatabaseSync, tables: readonly string[]): readonly string[] {
   return tables.flatMap((table) => {
     const [ownKeys, ownTriggers] = [uniqueKeysOf(state, table), triggersOf(state, table)];
@@ -13,12 +14,53 @@ export function lostRules({ database }: SourceFile, state: DatabaseSync, tables:
     const triggers = triggersOf(database, table).filter(
       (name) => !ownTriggers.some((own) => foldName(own) === foldName(name)),
     );
-    return [...keys.map((key) => `unique key (${key.join(", ")})`), ...triggers.map((name) => `trigger ${name}`)].map(
-      (rule) =>
-        `Table ${table} of the file has the ${rule}, and the application lacks it. If new rows need it, add it as a new schema entry`,
-    );
+    const ownRules = rulesOf(state, table);
+    const rules = [...rulesOf(database, table)].filter(([what]) => !ownRules.has(what)).map(([, text]) => text);
+    const added = [
+      ...keys.map((key) => `unique key (${key.join(", ")})`),
+      ...triggers.map((name) => `trigger ${name}`),
+    ];
+    const lacks = (rule: string): string => `Table ${table} of the file has ${rule}, and the application lacks it`;
+    return [
+      ...added.map((rule) => `${lacks(`the ${rule}`)}. If new rows need it, add it as a new schema entry`),
+      ...rules.map(
+        (rule) =>
+          `${lacks(rule)}. If you need it, put it into the \`create table\` of a new pool, or rebuild the table`,
+      ),
+    ];
   });
 }
+
+/**
+ * Returns the texts of the rules in a `create table`, by what they concern. Any default of a column stands for any other, and
+ * so does any check: people write the same one in many ways.
+ */
+function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
+  const found = db.prepare("select sql from main.sqlite_schema where type = 'table' and name = ? collate nocase");
+  const sql = withoutComments(String(found.get(table)?.["sql"] ?? ""));
+  const parts = partsOf(sql.slice(sql.indexOf("(") + 1));
+  const rules = new Map<string, string>();
+  // `--schema` itself says what a key loses.
+  const columns = db.prepare("select name, dflt_value from pragma_table_xinfo(?) where pk = 0").all(table);
+  for (const column of columns) {
+    const [name, value] = [String(column["name"]), String(column["dflt_value"] ?? "null")];
+    if (foldName(value) !== "null") rules.set(`default ${foldName(name)}`, `the default ${value} for ${name}`);
+    const definition = bareSql(parts.find((part) => isColumn(part, name)) ?? "").replace(/\(.*\)/, "");
+    const [, collation] = /\bCOLLATE (NOCASE|RTRIM)\b/.exec(definition) ?? [];
+    if (collation !== undefined) rules.set(`collate ${foldName(name)}`, `COLLATE ${collation} for ${name}`);
+  }
+  for (const key of db.prepare(REFERENCES).all(table)) {
+    const [names, action] = [String(key["names"]), String(key["on_delete"])];
+    const reference = `the foreign key (${names})`;
+    const isActive = /^(?:CASCADE|SET)/.test(action);
+    const text = isActive ? `${reference} with ON DELETE ${action}` : reference;
+    rules.set(`references ${names} ${isActive ? action : ""}`, text);
+  }
+  if (/\bCHECK ?\(/.test(bareSql(sql))) rules.set("check", "a CHECK");
+  return rules;
+}
+
+const REFERENCES = `select group_concat(lower("from"), ', ' order by seq) as names, on_delete from pragma_foreign_key_list(?) group by id`;
 
 /** Returns a warning for each setting of the file that the pool lacks. @param derived as in `Match` */
 export function lostSettings(
