@@ -121,8 +121,10 @@ class LocalRun {
       this.#report.note(`starting ${this.#nodes.all.map(({ id }) => id).join(", ")}; logs are in ${this.#logs}`);
       if (this.#options.watch) unwatch = await this.#watch();
       this.#nodes.start();
-      await this.#untilServed();
-      if (!this.#ending.signal.aborted) this.#report.ready(this.#config);
+      const pools = await this.#untilServed();
+      for (const pool of pools) this.#noteExport(pool);
+      const isServed = pools.some(({ exported = null }) => exported === null);
+      if (!this.#ending.signal.aborted) this.#report.ready(this.#config, isServed);
       if (this.#options.load) await this.#withLoad(signals.listener);
       else await this.#untilEnding();
     } finally {
@@ -205,10 +207,10 @@ class LocalRun {
   }
 
   /**
-   * Returns when every pool is served and would survive its primary's death, or it is time to stop. Users kill the primary
+   * Returns the pools when each is served and would survive its primary's death, or it is time to stop. Users kill the primary
    * as soon as they read that all is ready.
    */
-  async #untilServed(): Promise<void> {
+  async #untilServed(): Promise<readonly PoolStatus[]> {
     const { signal } = this.#ending;
     const beganMs = this.#clock.monotonicMs();
     let servedMs = Number.POSITIVE_INFINITY;
@@ -217,12 +219,13 @@ class LocalRun {
       const isServed = pools.every((pool) => isAsWanted(pool) && this.#hasServer(pool));
       if (isServed) servedMs = Math.min(servedMs, this.#clock.monotonicMs());
       const isAlone = this.#config.hosts.length === 1 || this.#clock.monotonicMs() - servedMs > STANDBY_MS;
-      if (isServed && (isAlone || pools.every(isKept))) return pools.forEach((pool) => this.#noteExport(pool));
+      if (isServed && (isAlone || pools.every(isKept))) return pools;
       const late = this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
       if (late && !told) this.#report.note(`not served after ${PATIENCE_MS / 1000} s. Check the logs in ${this.#logs}`);
       told = late;
       await sleep(this.#clock, POLL_MS, signal).catch(() => undefined);
     }
+    return [];
   }
 
   #noteExport({ id, exported = null }: PoolStatus): void {

@@ -35,14 +35,19 @@ export class UpReport {
     );
   }
 
-  /** Prints addresses and commands, as the last lines before those of the load. */
-  ready(config: Config): void {
+  /** Prints addresses and commands, as the last lines before those of the load. @param isServed `false`: all pools are exported */
+  ready(config: Config, isServed: boolean): void {
     const front = config.proxies.length > 0 ? config.proxies : config.hosts;
     const { tls } = config;
     const entry = config.proxies.length > 0 ? tls.public : tls.data;
     const write = front.map(({ advertise }) => `${schemeOf(entry)}://${formatAddress(advertise)}`);
     const look = config.proxies.map(({ admin }) => `${schemeOf(tls.admin)}://${formatAddress(admin)}/`);
-    this.#say({ event: "ready", write, look, config: config.file }, this.#readyText(config, write, look).join("\n"));
+    const lines = [
+      "",
+      ...(isServed ? this.#servedText(config, write) : ["Ready. The nodes run, but they serve no pool."]),
+      ...this.#lookText(config, look),
+    ];
+    this.#say({ event: "ready", write, look, config: config.file, served: isServed }, lines.join("\n"));
   }
 
   load(counts: LoadCounts): void {
@@ -59,17 +64,19 @@ export class UpReport {
     this.#say({ event: "summary", acknowledged, verified: verifiedCount, failed, longestPauseMs }, text);
   }
 
-  #readyText(config: Config, write: readonly string[], look: readonly string[]): readonly string[] {
+  #servedText(config: Config, write: readonly string[]): readonly string[] {
     const { bold } = createColors(this.#context.colours);
-    const { file } = config;
     const [first = "", ...others] = write;
     const request = firstRequest(config, first);
     const places = `${bold(first)}${others.length > 0 ? ` (or ${others.join(", ")})` : ""}`;
+    return request === null
+      ? [`Ready. Your application answers at ${places}.`]
+      : [`Ready. Write to ${places}:`, `  ${request}`];
+  }
+
+  #lookText({ file }: Config, look: readonly string[]): readonly string[] {
+    const { bold } = createColors(this.#context.colours);
     return [
-      "",
-      ...(request === null
-        ? [`Ready. Your application answers at ${places}.`]
-        : [`Ready. Write to ${places}:`, `  ${request}`]),
       ...(look.length > 0 ? [`Open ${bold(look.join(" or "))}, or:`] : ["To see its state:"]),
       `  ${this.#selfText()} status --config ${quote(placeOf(file))}`,
       "Ctrl-C stops it. The next start uses the same data.",

@@ -132,6 +132,7 @@ test("up says how an exported pool is served again", async () => {
   const again = startUp();
   await again.ready();
   expect([up, again].map((one) => one.says(/pool main is exported.*hotspare pool attach main/))).toEqual([false, true]);
+  expect([up, again].map((one) => one.out.includes(`"served":false`))).toEqual([false, true]);
 });
 
 test("up --app runs an application of one's own, in a project as `npm init` makes it, and its nodes read their configuration again by SIGHUP", async () => {
