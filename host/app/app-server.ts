@@ -46,7 +46,7 @@ import { deferReady } from "./calls/defer-ready.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import { Registration } from "./calls/registration.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
-import { noteRoutePlace } from "./calls/route-place.ts";
+import { noteRoutePlace, readyWithPlaces } from "./calls/route-place.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
 import { guardSocketListeners } from "./calls/socket-listeners.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
@@ -146,7 +146,7 @@ export class AppServer {
     warnOfListening(server.fastify, options.log, () => !registration.isOver);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
-    const allowReady = deferReady(server.fastify);
+    const [allowReady, ready] = [deferReady(server.fastify), readyWithPlaces(server.fastify)];
     try {
       // Each host would end with the same failure of a timer, also of one that a plugin or `onReady` starts.
       const registering = background.enter(async () => {
@@ -155,7 +155,7 @@ export class AppServer {
         });
         for (const context of contexts) replaceDefaultParsers(context);
         answerUnknownRoutes(server.fastify);
-        await server.fastify.ready();
+        await ready();
       });
       await (isOfUser ? registration.end(registering, clock) : registering);
     } catch (error) {

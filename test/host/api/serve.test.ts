@@ -33,6 +33,19 @@ describe("serve, standalone", () => {
     expect(events).toEqual(["primary", "primary"]);
   });
 
+  it.each([{ body: { type: "text" } }, { response: { 200: { type: "text" } } }])(
+    "names file and line of a route with the invalid schema %j",
+    async (schema) => {
+      const invalid: AppModule = {
+        default: (fastify) =>
+          void fastify.register(async (inner) => void inner.post("/a", { schema }, () => "a"), { prefix: "/v1" }),
+      };
+      await expect(serve(invalid, standalone())).rejects.toThrow(
+        /POST: \/v1\/a.*The route is at .*serve\.test\.ts:\d+/s,
+      );
+    },
+  );
+
   it("refuses a wrong address, application or schema, and leaves the folder free", async () => {
     for (const listen of ["", "3000", "127.0.0.1:x", "127.0.0.1:70000", ":0"]) {
       await expect(serve(app, standalone(listen))).rejects.toMatchObject({ code: "HS_USAGE" });
