@@ -13,20 +13,19 @@ export interface MissedValue {
 const MAX_LINES = 30;
 const OF_RESULT: ReadonlySet<string> = new Set(["value", "lsn", "replayed"]);
 const TAKE_VALUE = "Write const { value } = await pool.write(…)";
-const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\})(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
+const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\}|\[(\w+)\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
+const IN_LISTS =
+  "in a worker or job pool.read returns one list of rows for each statement. Write const [rows] = await pool.read(…), or const [[row]] for the first row";
 
 /** @param place of the call. */
 export function missedInWrite(place: string, value: unknown): MissedValue | null {
-  const { line, lines, name, fields } = takenAt(place);
+  const { lines, name, fields } = takenAt(place);
   const isOfValue = (field = ""): boolean => !OF_RESULT.has(field) && Object.hasOwn(Object(value) as object, field);
   const inValue = (field: string): string => `\`${field}\` is in its \`value\`. ${TAKE_VALUE}`;
   const taken = fields.find(isOfValue);
   if (taken !== undefined) return { place, reason: inValue(taken) };
   if (name === undefined) return null;
-  for (const [at, text] of lines.entries()) {
-    // Another function may have a variable of that name.
-    if (at > 0 && new RegExp(String.raw`\b(?:const|let) ${name}\b|\b${name}\b[^=.]*=>`).test(text)) break;
-    const here = place.replace(/(?::\d+)+$/, `:${line + at}`);
+  for (const { text, place: here } of scopeOf(name, lines)) {
     const field = new RegExp(String.raw`(?<![\w.])${name}\??\.(\w+)`).exec(text)?.[1];
     if (field !== undefined && isOfValue(field)) return { place: here, reason: inValue(field) };
     if (new RegExp(String.raw`\bif ?\(!?${name}\)`).test(text))
@@ -40,12 +39,48 @@ export function missedInRead(place: string, result: unknown): MissedValue | null
   return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
 }
 
-/** Returns the lines from the call on, and the variable that gets its result, or the fields that are taken from it. */
+/** For the read of a worker. @param lists the rows of each statement. */
+export function missedInLists(place: string, lists: readonly (readonly object[])[]): MissedValue | null {
+  const { lines, name, first, fields } = takenAt(place);
+  const isColumn = (field = ""): boolean => !(field in []) && Object.hasOwn(lists[0]?.[0] ?? {}, field);
+  if (fields.some(isColumn)) return { place, reason: IN_LISTS };
+  const variable = name ?? first;
+  if (variable === undefined) return null;
+  const [call = ""] = lines
+    .map(({ text }) => text)
+    .join("\n")
+    .split(/\);?$/m, 1);
+  // Code that builds its statements has a reason to go through their results.
+  const isOneList = name !== undefined && lists.length === 1 && !call.includes("...");
+  const asRow = new RegExp(String.raw`(?<![\w.])${variable}${name ? String.raw`(?:\[0\])?` : ""}[?!]?\.(\w+)`, "g");
+  const asRows = new RegExp(
+    String.raw`(?<![\w.])${variable}\.(?:length|map|filter|find|some|forEach)\b|\bof ${variable}\)`,
+  );
+  const found = scopeOf(variable, lines).find(
+    ({ text }) => [...text.matchAll(asRow)].some(([, field]) => isColumn(field)) || (isOneList && asRows.test(text)),
+  );
+  return found === undefined ? null : { place: found.place, reason: IN_LISTS };
+}
+
+interface Line {
+  readonly text: string;
+  readonly place: string;
+}
+
+/** Returns the lines from the call on, and the variable that gets its result or its first element, or the fields that are taken from it. */
 function takenAt(place: string) {
   const line = Number(/:(\d+):\d+$/.exec(place)?.[1] ?? 1);
   const lines = sourceAt(place)
     .split("\n", line + MAX_LINES)
-    .slice(line - 1);
-  const [, name, list = ""] = TAKEN.exec(lines[0] ?? "") ?? [];
-  return { line, lines, name, fields: list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "") };
+    .slice(line - 1)
+    .map((text, at): Line => ({ text, place: place.replace(/(?::\d+)+$/, `:${line + at}`) }));
+  const [, name, list = "", first] = TAKEN.exec(lines[0]?.text ?? "") ?? [];
+  return { lines, name, first, fields: list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "") };
+}
+
+/** Ends where another function may have a variable of that name. */
+function scopeOf(name: string, lines: readonly Line[]): readonly Line[] {
+  const declared = new RegExp(String.raw`\b(?:const|let) \[*${name}\b|\b${name}\b[^=.]*=>`);
+  const end = lines.findIndex(({ text }, at) => at > 0 && declared.test(text));
+  return end === -1 ? lines : lines.slice(0, end);
 }

@@ -13,6 +13,7 @@ import {
   type WorkerRequest,
 } from "./worker-messages.ts";
 import { DoubtfulKeys } from "../calls/doubtful-keys.ts";
+import { missedInLists } from "../calls/missed-value.ts";
 import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { findObjectText, strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
@@ -41,6 +42,9 @@ export class WorkerClient implements WorkerPool {
   readonly #told = new Set<string>();
   /** Statements that lack values, and were checked before they were sent. */
   readonly #early = new Set<string>();
+  /** First statements of reads whose code was examined. */
+  readonly #reads = new Set<string>();
+  #emptyLooks = 0;
   #looks = 0;
   readonly #warn: (notice: WorkerNotice) => void;
   readonly #keys = new DoubtfulKeys((found) => this.#warn({ type: "key", ...found }));
@@ -72,7 +76,13 @@ export class WorkerClient implements WorkerPool {
   async read(consistency: "linearizable" | "local", ...queries: readonly Query[]): Promise<readonly Row[][]> {
     if (consistency !== "linearizable" && consistency !== "local")
       throw misuse('the first argument must be "local" or "linearizable", as in pool.read("local", sql)');
-    return await this.#call<Row[][]>({ type: "read", consistency, queries });
+    const [query] = queries;
+    const sql = typeof query === "string" ? query : query?.[0];
+    const isNew = sql !== undefined && this.#reads.size < MAX_LOOKS && !this.#reads.has(sql);
+    const trace = isNew ? withLongStacks(() => new Error("read")) : null;
+    const lists = await this.#call<Row[][]>({ type: "read", consistency, queries });
+    if (isNew) this.#lookForMisreading(sql, nearestPlace(trace), lists);
+    return lists;
   }
 
   async write(key: string | null, ...queries: readonly Query[]): Promise<WorkerWritten> {
@@ -156,6 +166,16 @@ export class WorkerClient implements WorkerPool {
       throw misuse(`it has ${found} statements; accepted are 1 to ${MAX_QUERIES}`);
     this.check(call.queries);
     return await this.#turns.run(() => this.#requests.send<Value>(call));
+  }
+
+  #lookForMisreading(sql: string, place: string | null, lists: readonly Row[][]): void {
+    if (this.#reads.has(sql)) return;
+    const missed = place === null ? null : missedInLists(place, lists);
+    // Only a row tells the names of the columns, so an empty result is examined again.
+    const isOpen = place !== null && missed === null && lists[0]?.length === 0 && this.#emptyLooks < MAX_LOOKS;
+    if (isOpen) this.#emptyLooks += 1;
+    else this.#reads.add(sql);
+    if (missed !== null) this.#warn({ type: "misread", ...missed });
   }
 
   /** Finds values that are missing, or were objects. It only warns, because programs may rely on both. */

@@ -5,6 +5,7 @@
 import { writeSync } from "node:fs";
 import type { DoubtfulKey } from "../calls/doubtful-keys.ts";
 import type { DroppedJob } from "../calls/dropped-jobs.ts";
+import type { MissedValue } from "../calls/missed-value.ts";
 import type { CurrentJob } from "./current-job.ts";
 
 export type WorkerNotice =
@@ -16,6 +17,7 @@ export type WorkerNotice =
   /** The function of the worker has returned without starting the jobs that its module defines. */
   | { readonly type: "idle"; readonly module: string }
   | ({ readonly type: "key" } & DoubtfulKey)
+  | ({ readonly type: "misread" } & MissedValue)
   | ({ readonly type: "dropped" } & DroppedJob);
 
 /** An attempt of a job has failed. */

@@ -177,6 +177,7 @@ const NOTICE = new MessageSchema(
       reason: Type.String(),
     }),
     Type.Object({ type: Type.Literal("idle"), module: Type.String() }),
+    Type.Object({ type: Type.Literal("misread"), place: Type.String(), reason: Type.String() }),
     Type.Object({ type: Type.Literal("key"), place: textOrNull, reason: Type.String() }),
     Type.Object({
       type: Type.Literal("dropped"),

@@ -16,6 +16,7 @@ import {
   KEY_DOUBTFUL,
   OBJECT_IN_TEXT,
   STEP_RENAMED,
+  VALUE_MISSED,
   VALUES_MISSING,
 } from "../calls/slip-log.ts";
 import { lostOf } from "../jobs/tables/job-statements.ts";
@@ -162,6 +163,7 @@ export class AppWorkerSlot {
       return this.#log.warn({ place, statement, reason }, notice.type === "missing" ? VALUES_MISSING : OBJECT_IN_TEXT);
     }
     if (notice.type === "key") return this.#log.warn({ place: notice.place, reason: notice.reason }, KEY_DOUBTFUL);
+    if (notice.type === "misread") return this.#log.warn({ place: notice.place, reason: notice.reason }, VALUE_MISSED);
     if (notice.type === "dropped")
       return this.#log.warn(
         { place: notice.place, reason: notice.reason },

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expect, it, vi } from "vitest";
 import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
@@ -66,4 +67,62 @@ it("a worker warns of a constant key that is replayed twice, and not of the key 
   for (let count = 0; count < 3; count += 1) await client.write("save", "delete from t");
   const place = expect.stringContaining(import.meta.filename);
   expect(warned).toEqual([{ type: "key", place, reason: expect.stringContaining('"save" never changes') }]);
+});
+
+/** The pool as JavaScript sees it, where nothing prevents these slips. */
+interface Untyped {
+  read(consistency: "local", ...queries: readonly unknown[]): Promise<Anything>;
+}
+type Anything = [Anything, ...Anything[]] & { readonly name: unknown };
+
+/** Returns a client whose reads give the next of these rows, and the lines that its warnings name. */
+function reading(...results: readonly (readonly object[])[]) {
+  const [lines, left] = [[] as string[], [...results]];
+  const source = readFileSync(import.meta.filename, "utf8").split("\n");
+  const pool: WorkerClient = new WorkerClient(
+    parsePoolId("main"),
+    (message) => {
+      const value = [left.length > 1 ? left.shift() : left[0]];
+      if (message.type === "request") pool.hear({ type: "done", id: message.id, value });
+    },
+    (notice) => {
+      if (notice.type === "misread") lines.push(source[Number(/:(\d+)/.exec(notice.place)?.[1]) - 1]?.trim() ?? "");
+    },
+  );
+  return { pool: pool as unknown as Untyped, lines };
+}
+
+it("a worker names the line that takes the lists of a read for its rows, or for a row, once", async () => {
+  const { pool, lines } = reading([{ name: "a" }, { name: "b" }]);
+  const seen: unknown[] = [];
+  for (let round = 0; round < 2; round += 1) {
+    const users = await pool.read("local", "select 1");
+    seen.push(users.length);
+    const [user] = await pool.read("local", "select 2");
+    seen.push(user.name);
+    const found = await pool.read("local", ["select ?", round]);
+    seen.push(found[0].name);
+  }
+  expect(lines).toEqual(["seen.push(users.length);", "seen.push(user.name);", "seen.push(found[0].name);"]);
+});
+
+it("a worker finds that slip also if the first read has no row", async () => {
+  const { pool, lines } = reading([], [{ name: "a" }]);
+  for (let round = 0; round < 2; round += 1) {
+    const [user] = await pool.read("local", "select 1");
+    expect(user.name).toBeUndefined();
+  }
+  expect(lines).toEqual(["expect(user.name).toBeUndefined();"]);
+});
+
+it("a worker does not warn of code that reads the lists as they are", async () => {
+  const { pool, lines } = reading([{ name: "a", length: 1 }]);
+  const [rows] = await pool.read("local", "select 1");
+  expect([rows.length, rows[0].name]).toEqual([1, "a"]);
+  const lists = await pool.read("local", "select 2");
+  expect([lists[0].length, lists[0][0].name, lists.at(0)?.length]).toEqual([1, "a", 1]);
+  const statements = ["select 3"];
+  const each = await pool.read("local", ...statements);
+  expect(each.map((list) => list.length)).toEqual([1]);
+  expect(lines).toEqual([]);
 });
