@@ -267,7 +267,9 @@ export class Handover {
       serving === null
         ? "No host has served it in time. Except during a maintenance, the proxies wait for this one, or choose another"
         : `${serving.owner} serves it now`;
-    const reason = `it was released, but not taken over as planned: ${[...new Set(failures)].join("; ")}. ${now}`;
+    // Each attempt has a temporary file with another name.
+    const distinct = new Map(failures.map((text) => [text.replaceAll(/[0-9a-f]{32}/g, ""), text]));
+    const reason = `it was released, but not taken over as planned: ${[...distinct.values()].join("; ")}. ${now}`;
     throw new HotspareError("HS_HANDOVER_REFUSED", { pool: pool.id, reason });
   }
 

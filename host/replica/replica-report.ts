@@ -17,6 +17,8 @@ const NEVER_MS = Number.MAX_SAFE_INTEGER;
 const MAX_TEXT = 1000;
 /** Attempts to publish one record, some seconds in all, after which the vault counts as refusing it. */
 const MANY_ATTEMPTS = 10;
+/** For so long a host reports that the vault has refused its fence. Proxies repeat their orders more often. */
+const REFUSED_MS = 30_000;
 
 /** @param fault why the host cannot use its local copy. A primary reports it, too: it goes on without one for a while. */
 export function reportOf(state: ReplicaState, now: number, fault: CopyFault | null = null): PoolReport {
@@ -39,6 +41,7 @@ export function reportOf(state: ReplicaState, now: number, fault: CopyFault | nu
     ...successorIn(state),
     ...(serving && state.lastTerm?.reason === "switchover" && { isHandedOver: true }),
     ...stuckRecordIn(state),
+    ...refusedFenceIn(state, now),
     ...(state.unfit !== null && fault === null && { schemaProblem: state.unfit }),
     ...(applied && { format: applied.writeVersion }),
     takingOver: role === "taking-over" || (phase.type === "standby" && phase.waitsForOrderUntilMs !== null),
@@ -51,6 +54,12 @@ function stuckRecordIn({ phase }: ReplicaState): Pick<PoolReport, "writesRefused
   if (publication === null || publication.attempts < MANY_ATTEMPTS) return {};
   const { slot } = publication.sealed.record.header;
   return { writesRefused: `HS_VAULT_IO: the vault has not accepted record ${slot} in ${MANY_ATTEMPTS} attempts` };
+}
+
+/** The write probe may succeed in this case, too. */
+function refusedFenceIn({ refusedFence, newestFence }: ReplicaState, now: number): Pick<PoolReport, "fenceRefused"> {
+  if (refusedFence?.after !== (newestFence?.id ?? null) || now - refusedFence.atMs > REFUSED_MS) return {};
+  return { fenceRefused: refusedFence.reason.slice(0, MAX_TEXT) };
 }
 
 /** Says why writes are refused. The whole message would also say what became of a write. */

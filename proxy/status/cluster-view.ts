@@ -15,7 +15,7 @@ import { entryOf } from "../../shared/wire/pool-entry.ts";
 import { brokenProgram, hasFailed, hopelessStart, likelyStart, longStart } from "../../shared/wire/program-report.ts";
 import { releaseName, releaseOf } from "../../shared/wire/release-name.ts";
 import type { HostReport, PoolReport } from "../../shared/wire/reports.ts";
-import { EXPIRED, hasExpired } from "../../shared/wire/eligibility.ts";
+import { EXPIRED, FENCE_REFUSED, hasExpired } from "../../shared/wire/eligibility.ts";
 import { vaultOutage, vaultRemark } from "../../shared/wire/vault-outage.ts";
 import { enteringText } from "../../shared/wire/work.ts";
 import { backupStatus } from "./backup-status.ts";
@@ -30,7 +30,8 @@ interface Report extends Partial<Omit<HostReport, "probe" | "pools">> {
   readonly version: string;
   /** Older hosts tell it only in a signed report. */
   readonly probe?: (NonNullable<ProbeBody["vault"]> & { readonly latencyMs?: number }) | undefined;
-  readonly pools: readonly (Omit<ProbeBody["pools"][number], "epoch"> & Pick<PoolReport, "work" | "entriesMs">)[];
+  readonly pools: readonly (Omit<ProbeBody["pools"][number], "epoch"> &
+    Pick<PoolReport, "work" | "entriesMs" | "fenceRefused">)[];
 }
 
 export interface HeardHost {
@@ -128,7 +129,7 @@ function poolView(seen: SeenPool, heard: Heard) {
   });
   const own = reports.find(({ host }) => host === primary);
   const entering = primary === null ? enteringText(reports) : null;
-  const problem = writeProblem(seen, heard);
+  const problem = writeProblem(seen, heard) ?? fenceProblem(seen, reports);
   const standbys = reports.filter(({ host, role }) => host !== primary && role === "standby");
   const broken = own === undefined ? null : (brokenProgram(own) ?? hopelessStart(own, standbys) ?? longStart(own));
   const decided = poolDecisions(heard.decisions);
@@ -180,4 +181,14 @@ function writeProblem({ id, state, primary }: SeenPool, { hosts, wallMs }: Heard
     return { state: "waiting", trouble: `${primary} cannot serve: ${EXPIRED}` };
   const refused = primary === null ? undefined : entryOf(writing[0]?.report?.pools ?? [], id)?.writesRefused;
   return refused === undefined ? null : { state: "read-only", trouble: `${primary} refuses writes: ${refused}` };
+}
+
+/** Hosts may write to the vault, but not to the journal of this pool. Then proxies order one takeover after the other in vain. */
+function fenceProblem({ state, primary }: SeenPool, reports: readonly (Report["pools"][number] & { host: NodeId })[]) {
+  if (primary !== null || state === "exported") return null;
+  const refused = reports.filter(({ fenceRefused }) => fenceRefused !== undefined);
+  const isHopeful = reports.some(({ role, fenceRefused }) => role === "taking-over" && fenceRefused === undefined);
+  if (refused.length === 0 || isHopeful) return null;
+  const hosts = refused.map(({ host }) => host).join(", ");
+  return { state: "vault-unavailable", trouble: `${hosts} ${FENCE_REFUSED}: ${refused[0]?.fenceRefused}` };
 }

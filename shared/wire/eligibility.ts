@@ -18,6 +18,9 @@ export const STARTING = /^it is starting/;
 /** Why a host refuses an order that comes too late. */
 export const FENCE_OUTDATED = "the fence to depose is not the newest";
 
+/** Follows the names of hosts whose fences the vault has refused. */
+export const FENCE_REFUSED = "could not take the pool over";
+
 export interface EligibilityRules {
   readonly pool: string;
   /** `null`: the vault has no id yet, so any id is right. */

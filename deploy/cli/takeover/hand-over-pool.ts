@@ -183,7 +183,10 @@ export function refusedWrites(snapshot: ClusterSnapshot, pool: PoolId): string |
 
 /** A full vault is full for every host, but another reason may be that of one host. */
 export const stillRefusedText = (refused: string): string =>
-  `clients cannot write now, and probably not afterwards: ${refused}`;
+  `clients cannot write now, and probably not afterwards: ${refused}${refused.includes("HS_VAULT_IO") ? NO_FENCE : ""}`;
+
+/** A full vault keeps a reserve for fences. */
+const NO_FENCE = ". If the next host cannot write there either, no host serves, and reads stop, too";
 
 /** The new primary learns only from its first write whether it has the same trouble. */
 export const mayStillRefuseText = (refused: string): string =>

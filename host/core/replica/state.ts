@@ -74,6 +74,8 @@ export interface ReplicaState {
   readonly hasFenced: boolean;
   /** The last takeover, if this host could not open the pool after its fence; `null`: it served, or never tried. */
   readonly failedOpening: FailedOpening | null;
+  /** The last fence of this host that the vault did not accept, and the one that it was to follow; absent: none. */
+  readonly refusedFence?: { readonly after: RecordId | null; readonly reason: string; readonly atMs: number };
   /** Own fence whose loss an operator has confirmed. This host need not wait because of it. */
   readonly reenrolledFence: RecordId | null;
   /** Last time at which this host was at the head of the journal. */

@@ -131,8 +131,10 @@ function onFenceOutcome(
       return onFenced(state, takeover, now);
     case "taken":
       return onTaken(state, takeover, outcome.sealed, now);
-    case "refused":
-      return refuse(state, takeover, outcome.error.message, now);
+    case "refused": {
+      const refusedFence = { after: takeover.order.fence, reason: outcome.error.message, atMs: now };
+      return refuse({ ...state, refusedFence }, takeover, refusedFence.reason, now);
+    }
     case "undurable":
       return endTakeover(state, takeover, outcome.error.message, {
         state: becomeFenced(state, outcome.error.message, "unrecoverable"),

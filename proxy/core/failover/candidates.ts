@@ -9,7 +9,7 @@
  */
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { isQuarantined as saysQuarantined, ineligibilityOf, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
-import { compareHomes, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
+import { compareHomes, hasLongEntries, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
 import { isOnlyStarting } from "../../../shared/wire/vault-outage.ts";
 import { failureCount, hasFailed } from "../../../shared/wire/program-report.ts";
 import type { HostHealth } from "../health/host-health.ts";
@@ -57,6 +57,18 @@ export function candidates(
   const away =
     writing.length > 0 ? [] : eligible.filter(({ report }) => report !== null && !isOnlyStarting(report.body.probe));
   return { ranked, withoutVault: away.length, stableMs: Math.min(...unstable) };
+}
+
+/**
+ * Returns hosts with long schema entries that leave their turn to others. While the vault refuses every fence, whoever tries at the
+ * moment of the repair gets the pool, and an entry cannot be undone. They try again when their own refusal is no longer reported.
+ * @param failed hosts whose last order failed, and which get another one soon
+ */
+export function keptBack(hosts: readonly HostHealth[], failed: readonly NodeId[], pool: PoolId): readonly NodeId[] {
+  const refused = hosts.filter((health) => entryOf(health, pool)?.fenceRefused !== undefined);
+  const long = refused.filter((health) => hasLongEntries(entryOf(health, pool)));
+  const hasOther = refused.some((health) => !long.includes(health) && failed.includes(health.host));
+  return hasOther ? long.map(({ host }) => host) : [];
 }
 
 /** Returns whether the host's last write probe of the vault is recent and successful. */

@@ -9,7 +9,14 @@
 import type { NodeId } from "../../../shared/ids.ts";
 import type { FenceMessage } from "../../../shared/wire/reports.ts";
 import { countVotes, type Quorum } from "./quorum.ts";
-import { candidates, hasProgramFailed, isHostQuarantined, type CandidateRules, type Candidates } from "./candidates.ts";
+import {
+  candidates,
+  hasProgramFailed,
+  isHostQuarantined,
+  keptBack,
+  type CandidateRules,
+  type Candidates,
+} from "./candidates.ts";
 import { takeoverOrderedByPeer, votersOf, type PeerOpinions } from "./peer-opinions.ts";
 import type { HostHealth } from "../health/host-health.ts";
 import { judgePrimary, serves, type Hosts, type PrimaryOpinion } from "./primary-opinion.ts";
@@ -287,7 +294,8 @@ function candidatesAmong(others: readonly HostHealth[], view: PoolView, inputs: 
   const excluded = view.failedCandidates
     .filter(({ host, bootId }) => hosts.get(host)?.report?.body.bootId === bootId)
     .map(({ host }) => host);
-  return candidates(others, { ...rules, excluded, offline, load }, nowMs, settings);
+  const waiting = keptBack(others, excluded, view.pool);
+  return candidates(others, { ...rules, excluded: [...excluded, ...waiting], offline, load }, nowMs, settings);
 }
 
 /** A host that is far behind gets an order if no other one can take it. Clients need not wait for it once another one can. */

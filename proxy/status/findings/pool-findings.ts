@@ -1,5 +1,6 @@
 /** Pools that are not served, accept no writes, or have no other host. Pure. */
 import { ONLY_FILES } from "../../../shared/wire/reports.ts";
+import { FENCE_REFUSED } from "../../../shared/wire/eligibility.ts";
 import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { lastingError, passingError, trouble, type FindingLine } from "./finding-line.ts";
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
@@ -60,7 +61,7 @@ function refusingLine(pool: PoolStatus): FindingLine {
   const isFull = (pool.trouble ?? "").includes("HS_VAULT_FULL");
   const advice = isFull
     ? "free some space in the vault; hosts then accept writes again by themselves"
-    : "let the host write to the place that this names; it then goes on by itself. If other hosts can write there, run hotspare switchover. See docs/monitoring.md, Writes refused";
+    : "let the host write to the place that this names; it then goes on by itself. Run hotspare switchover only if another host can write to that very place: otherwise reads stop, too. See docs/monitoring.md, Writes refused";
   const follows = [isFull ? [trouble.full] : unwritablePrimary(pool)];
   return passingError(SUBJECT, `pool ${pool.id}: ${pool.trouble}`, advice, { follows });
 }
@@ -212,6 +213,10 @@ function unservedLine(pool: PoolStatus, hosts: readonly HostStatus[]): FindingLi
   if (onlyAt !== null) {
     const advice = "copy the right configuration to all machines; hotspare config diff shows what differs";
     return lastingError(SUBJECT, `${text}: ${onlyAt}`, advice, { follows: [[trouble.configuration]] });
+  }
+  if (pool.trouble?.includes(FENCE_REFUSED) === true) {
+    const advice = "let the hosts write to the place that this names; one of them then takes over by itself";
+    return passingError(SUBJECT, `pool ${id} is not served: ${pool.trouble}`, advice, { follows: [[trouble.full]] });
   }
   const ofAllHosts = [trouble.network, trouble.behind(id), trouble.vault];
   if (alone !== null) {

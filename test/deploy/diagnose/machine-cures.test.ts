@@ -4,7 +4,7 @@
  */
 import { execFile, execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
-import { chmodSync, renameSync, rmSync, statSync } from "node:fs";
+import { chmodSync, globSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
@@ -72,6 +72,20 @@ test.skipIf(!isRoot)("the doctor's first advice helps when the folders of the me
   execFileSync("sh", ["-c", /^run (chown -R [^,]+), then start hotspare member/.exec(advice)?.[1] ?? "false"]);
   for (const id of members) nodes.start(id);
   await content();
+});
+
+test.skipIf(!isRoot)("the doctor's first advice helps when no host may write to the journal of a pool", async () => {
+  await startUnprivileged({ hosts: 3 });
+  onTestFinished(() => nodes.end());
+  const [journal = ""] = globSync(join(nodes.folder, "**/pools/*/journal/0*"));
+  chmodSync(journal, 0o555);
+  const refusal = await nodes.command("switchover").catch(String);
+  expect(refusal.match(/EACCES/g)).toHaveLength(2);
+  const advice = await cureOf(/^pool main is not served: host-.* could not take the pool over: .*EACCES.*\/journal\//);
+  expect(advice).toMatch(/^let the hosts write to the place that this names/);
+  expect((await nodes.status()).pools[0]).toMatchObject({ state: "vault-unavailable" });
+  chmodSync(journal, 0o755);
+  await until(async () => (await nodes.status()).pools[0]?.state === "serving", PATIENTLY);
 });
 
 describe.skipIf(!isRoot)("the doctor's first advice helps when the data folder of host-b was given to root", () => {

@@ -147,6 +147,22 @@ describe("an order that fails", () => {
     expect(refuse(ordered(), fence(A, 1)).take()).toEqual(["host-c deposes 1"]);
   });
 
+  it("leads to no order to a host with a long entry while the vault refuses the fences of both", () => {
+    const refused = { fence: fence(A, 1), fenceRefused: "EACCES" };
+    const world = ordered();
+    world.nowMs += 1;
+    world.heard(B, report(B, refused)).heard(C, report(C, { ...refused, entriesMs: 180_000 }));
+    expect(refuse(world, fence(A, 1)).take()).toEqual([]);
+    expect(statusOf(world).pools[0]).toMatchObject({
+      state: "vault-unavailable",
+      trouble: "host-b, host-c could not take the pool over: EACCES",
+    });
+    world.nowMs += 1;
+    // Its own trouble may be over.
+    world.heard(C, report(C, { fence: fence(A, 1), entriesMs: 180_000 }));
+    expect(world.take()).toEqual(["host-c deposes 1"]);
+  });
+
   it("leads to no further order when the refusal names a newer fence, whose owner is judged instead", () => {
     const world = refuse(ordered(), fence(C, 2));
     expect(world.take()).toEqual([]);
