@@ -4,7 +4,7 @@
  * because a supervisor does not restart a node that ends with exit code 78.
  */
 import { sleep, type Clock } from "../clock.ts";
-import { isHotspareError } from "../errors.ts";
+import { HotspareError, isHotspareError } from "../errors.ts";
 import type { Log } from "../log.ts";
 
 const AGAIN_MS = 2000;
@@ -18,7 +18,8 @@ export async function waitForFiles<T>(
     try {
       return await read();
     } catch (error) {
-      if (!isHotspareError(error) || !error.retry) throw error;
+      if (!isHotspareError(error)) throw error;
+      if (!error.retry) throw lacksFolder(error) ? forSupervisor(error) : error;
       const reason = error.message;
       if (reason !== told)
         log.warn({ event: "waits-for-files", reason }, "the node waits for files that it cannot use yet");
@@ -27,3 +28,10 @@ export async function waitForFiles<T>(
     await sleep(clock, AGAIN_MS);
   }
 }
+
+const lacksFolder = ({ code, cause }: HotspareError): boolean =>
+  code === "HS_TLS_UNUSABLE" && (cause as NodeJS.ErrnoException | undefined)?.code === "ENOENT";
+
+/** The path may be wrong, so the node ends at once. But an agent may make the folder after the boot, so it is started again. */
+const forSupervisor = ({ code, details, cause }: HotspareError): HotspareError =>
+  new HotspareError(code, details, { cause, exit: 69 });

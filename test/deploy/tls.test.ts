@@ -111,18 +111,19 @@ test.each([["switchover"], ["failover", "--yes"], ["checkpoint"], ["jobs"]])(
   },
 );
 
-test.each([["status"], ["host", "--id", "host-a"], ["proxy", "--id", "proxy-1"]])(
-  "%s with a file that is absent ends with 78 and names the file and its key",
-  async (...command) => {
-    const absent = "{ cert: /absent/node.crt, key: /absent/node.key }";
-    const file = configOf(3, `${absent}, control: ${absent}`);
-    process.env["SECRET"] = "5e".repeat(32);
-    const { code, err } = await hotspare([...command, "--config", file]);
-    delete process.env["SECRET"];
-    expect(code).toBe(78);
-    expect(err).toMatch(/Cannot use \/absent\/node\.crt \(tls\.(?:admin|control)\.cert\): the file does not exist/);
-  },
-);
+test.each([
+  ["status", 78],
+  ["host --id host-a", 69],
+  ["proxy --id proxy-1", 69],
+])("%s with files in an absent folder ends with %i and names the file and its key", async (command, exit) => {
+  const absent = "{ cert: /absent/node.crt, key: /absent/node.key }";
+  const file = configOf(3, `${absent}, control: ${absent}`);
+  process.env["SECRET"] = "5e".repeat(32);
+  const { code, err } = await hotspare([...command.split(" "), "--config", file]);
+  delete process.env["SECRET"];
+  expect(code).toBe(exit);
+  expect(err).toMatch(/Cannot use \/absent\/node\.crt \(tls\.(?:admin|control)\.cert\): the file does not exist/);
+});
 
 test("status asks a proxy that listens at 0.0.0.0 under a name that its certificate has", async () => {
   const file = configOf(await admin(machine), yamlOf(machine));

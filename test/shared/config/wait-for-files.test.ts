@@ -45,8 +45,8 @@ test.each([
   expect(told).toEqual([expect.stringMatching(reason)]);
 });
 
-test("a node with a certificate in a missing folder does not wait, because an operator must help", async () => {
-  await expect(open({ cert: "/absent/node.crt" })).rejects.toMatchObject({ code: "HS_TLS_UNUSABLE", exit: 78 });
+test("a node with a certificate in a missing folder ends at once, with a code after which its supervisor starts it again", async () => {
+  await expect(open({ cert: "/absent/node.crt" })).rejects.toMatchObject({ code: "HS_TLS_UNUSABLE", exit: 69 });
   expect(told).toEqual([]);
 });
 
