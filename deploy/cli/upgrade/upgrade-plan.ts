@@ -184,8 +184,9 @@ function obstacles(
     next?.type === "update" &&
     next.kind === "proxy" &&
     nodes.some((node) => node.pools.some((report) => report.pool === pool && mayTakeLong(report)));
+  const isFinished = pools.some(({ format }) => format !== null && format > own.records.min);
   return [
-    ...nodes.flatMap((node) => obstaclesAt(node, own)),
+    ...nodes.flatMap((node) => obstaclesAt(node, own, isFinished)),
     ...pools
       .filter(({ pool, primary }) => primary === null && !isCured(pool))
       .map(({ pool }) => `no host serves pool ${pool}`),
@@ -194,7 +195,8 @@ function obstacles(
   ];
 }
 
-function obstaclesAt(node: NodeVersions, own: OwnVersions): readonly string[] {
+/** @param isFinished whether a pool has a format that the first release cannot read */
+function obstaclesAt(node: NodeVersions, own: OwnVersions, isFinished: boolean): readonly string[] {
   const { id, protocol, records, pools, problem } = node;
   const cured = isOlder(node, own) ? isTooOldFor : () => false;
   const alarms = pools.flatMap((report) =>
@@ -202,8 +204,9 @@ function obstaclesAt(node: NodeVersions, own: OwnVersions): readonly string[] {
   );
   const strange = protocol !== null && commonVersion(protocol, own.protocol) === null;
   const newer = records !== null && records.max > own.records.max;
+  const mayBeOld = isFinished && node.kind === "host" && problem?.startsWith("refused") === true;
   return [
-    ...(problem === null || strange ? [] : [silenceOf(id, problem)]),
+    ...(problem === null || strange ? [] : [`${silenceOf(id, problem)}${mayBeOld ? TOO_OLD : ""}`]),
     ...(strange
       ? [`${id} speaks protocol ${rangeText(protocol)}, this program ${rangeText(own.protocol)}: ${BETWEEN}`]
       : []),
@@ -218,6 +221,7 @@ const silenceOf = (id: string, problem: string): string =>
     ? `this machine cannot ask ${id} (${problem}): run this command on a machine whose proxy answers`
     : `${id} does not answer (${problem}): ${adviceForMissingNode(id)}`;
 
+const TOO_OLD = ". If it has ended with HS_VAULT_FORMAT, give it the new program first";
 const BETWEEN = "do not skip the version between them, which speaks both";
 
 /** The rows of the pool break the new application's schema. With each updated host one more of them could not take over. */

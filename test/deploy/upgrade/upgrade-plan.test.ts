@@ -142,6 +142,11 @@ describe("the obstacles of an upgrade include", () => {
   test.each<[string, readonly NodeVersions[], string]>([
     ["a host that is down", [primary("host-a"), silent("host-b")], "host-b does not answer (refused: nobody listens)"],
     [
+      "a host that may have ended because the upgrade is finished",
+      [primary("host-a", {}, { format: 2 }), silent("host-b")],
+      "give it the new program first",
+    ],
+    [
       "a proxy that is down",
       [primary("host-a"), silent("proxy-1", { kind: "proxy" })],
       "hotspare node offline proxy-1 and node remove proxy-1",
