@@ -7,6 +7,7 @@ import type { MemberLink } from "../../../shared/vault/members/member-link.ts";
 import { connectMembers } from "../../../shared/vault/members/open-members.ts";
 import { askFree } from "../../../shared/vault/members/watch-members.ts";
 import { parseMembersPlace } from "../../../shared/vault/members-place.ts";
+import type { Space } from "../../../shared/vault/vault.ts";
 import type { CommandContext } from "../terminal/command.ts";
 
 /** Waits until each member has answered or failed. */
@@ -35,10 +36,10 @@ export const askMembers = async (
   config.vault.members.length === 0
     ? []
     : await withMembers(config, context, async (members) => {
-        const freeBytes = new Map<NodeId, number>();
-        const asked = Promise.all(members.map((member) => askFree(member, freeBytes)));
+        const spaces = new Map<NodeId, Space>();
+        const asked = Promise.all(members.map((member) => askFree(member, spaces)));
         await Promise.race([asked, sleep(context.clock, ANSWER_MS)]);
-        return memberStates(members, freeBytes);
+        return memberStates(members, spaces);
       });
 
 /** Returns why the vault could not spare a member now, and what to do; `null`: it could, or it has none. */

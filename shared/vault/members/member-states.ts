@@ -1,5 +1,6 @@
 /** Says which members of the vault vote, and what happens if another one is lost. Pure. */
 import type { NodeId } from "../../ids.ts";
+import { MIN_FREE, type Space } from "../vault.ts";
 import type { Configuration } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
 import { MAJORITY, MEMBERS } from "./register.ts";
@@ -16,12 +17,11 @@ export interface MemberState {
   readonly problem: string | null;
   /** Free space on its disk; `null`: unknown. */
   readonly freeBytes: number | null;
+  /** So many more files fit on its disk. Absent: there are enough, or it is unknown. */
+  readonly fewInodes?: number;
   /** Its version of Hotspare. Absent: it is silent. */
   readonly program?: string;
 }
-
-/** If no majority has so much room, hosts refuse writes. */
-const LITTLE_BYTES = 64 * 1024 * 1024;
 
 export const PUT_BACK = "its disk was put back to an earlier state";
 
@@ -31,7 +31,7 @@ export const presentConfiguration = (members: readonly Pick<MemberAccess, "welco
 
 export function memberStates(
   members: readonly Pick<MemberAccess, "member" | "welcome" | "problem">[],
-  freeBytes: ReadonlyMap<NodeId, number> = new Map(),
+  spaces: ReadonlyMap<NodeId, Space> = new Map(),
 ): readonly MemberState[] {
   const present = presentConfiguration(members);
   return members
@@ -42,15 +42,17 @@ export function memberStates(
       const named = welcome.isBehind === true ? "behind" : "votes";
       const state = votes ? named : welcome.configuration === null ? "new" : "replaced";
       const { program } = welcome;
-      return { id, state, problem: null, freeBytes: freeBytes.get(id) ?? null, ...(program && { program }) } as const;
+      const { freeBytes = null, freeInodes = Number.POSITIVE_INFINITY } = spaces.get(id) ?? {};
+      const inodes = freeInodes < MIN_FREE.freeInodes && { fewInodes: freeInodes };
+      return { id, state, problem: null, freeBytes, ...inodes, ...(program && { program }) } as const;
     })
     .toSorted((one, other) => (one.id < other.id ? -1 : 1));
 }
 
-/** Returns those that vote, and soon cannot store anything. */
+/** Returns those that vote, and soon cannot store anything. If no majority has room, hosts refuse writes. */
 export const fullMembers = (members: readonly MemberState[]): readonly NodeId[] =>
-  members.flatMap(({ id, state, freeBytes }) =>
-    state === "votes" && (freeBytes ?? LITTLE_BYTES) < LITTLE_BYTES ? [id] : [],
+  members.flatMap(({ id, state, freeBytes, fewInodes }) =>
+    state === "votes" && ((freeBytes ?? Infinity) < MIN_FREE.freeBytes || fewInodes !== undefined) ? [id] : [],
   );
 
 export interface MembersRemark {
@@ -82,7 +84,7 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     ...fresh.map((id) => `${id} has a new, empty disk`),
     ...replaced.map((id) => `${id} still has a disk that was replaced`),
     ...behind.map((id) => `the disk of ${id} was put back to an earlier state, as from a snapshot`),
-    ...full.map((id) => `the disk of ${id} is nearly full`),
+    ...members.filter(({ id }) => full.includes(id)).map(fullText),
   ];
   const troubled = { silent, fresh, replaced, full, isLost: votes.length < MAJORITY };
   return {
@@ -91,6 +93,9 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     mend: behind.length > 0 ? mendOfBehind(behind, troubled) : mendOf(troubled, here),
   };
 }
+
+const fullText = ({ id, fewInodes }: MemberState): string =>
+  `the disk of ${id} is nearly full${fewInodes === undefined ? "" : ` (${fewInodes} inodes are free)`}`;
 
 function mendOfBehind(behind: readonly string[], { silent, fresh, replaced, full }: Troubled): string {
   const waits = `${behind.join(" and ")} can vote only after copying from both other members`;

@@ -182,3 +182,14 @@ test("a member with its own disk votes after a restart while the third one is aw
   await write("later");
   expect(members.warnings).toEqual([]);
 });
+
+test("a member whose disk has room but few inodes is named as nearly full", async () => {
+  const room = { freeBytes: 2 ** 40, freeInodes: 1_000_000 };
+  const spaces = new Map(links.map(({ member }, at) => [member, at === 0 ? { ...room, freeInodes: 200 } : room]));
+  await until(() => states().every((state) => state === "votes"));
+  const { isBad, text } = membersRemark(memberStates(links, spaces));
+  expect([isBad, text]).toEqual([
+    true,
+    expect.stringContaining(": the disk of m-1 is nearly full (200 inodes are free). "),
+  ]);
+});
