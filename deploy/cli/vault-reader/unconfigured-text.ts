@@ -38,4 +38,5 @@ export const awayText = (pool: string, place: string): string =>
     ? `move the folder pools/${pool} out of the vault`
     : `run hotspare pool forget ${pool} as soon as hotspare status names that pool`;
 
-const restore = (pool: string): string => `hotspare restore --pool ${pool} --to ${pool}.db`;
+const restore = (pool: string): string =>
+  `hotspare restore --pool ${pool} --to ${pool.startsWith("<") ? "new" : pool}.db`;

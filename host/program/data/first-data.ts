@@ -17,6 +17,7 @@ import { contentOf } from "./folder-content.ts";
 import { HOLDS, isNamedIn } from "./published-folder.ts";
 
 export const NO_DATA_YET = "the pool has no data yet";
+export const OF_FORMER_POOL = "has a copy of the data of pool";
 
 export interface FirstDataOptions {
   /** Folder with the data of the server on this machine. */
@@ -158,7 +159,7 @@ const formerPool = (pools: string, pool: PoolId, data: string): string | null =>
 function formerText(data: string, former: string, folder: string): string {
   const before = join(folder, "before");
   const own = existsSync(before) ? ` The files that were there earlier are in ${before}.` : "";
-  return `${data} has a copy of the data of pool ${former}, which may be old. Write the id ${former} back.${own} To begin a new pool, leave its first data in that folder on one host, empty the folder on the others, and then delete the file ${join(folder, HOLDS)} on each`;
+  return `${data} ${OF_FORMER_POOL} ${former}, which may be old. Write the id ${former} back.${own} To begin a new pool, leave its first data in that folder on one host, empty the folder on the others, and then delete the file ${join(folder, HOLDS)} on each`;
 }
 
 function hasVersion(store: State): boolean {

@@ -454,3 +454,9 @@ test("a copy with an imported pool that no host serves yet is not called the odd
   const findings = diagnose(facts({ hosts, vault, differences: new Map([[standby.host.id, swapped]]) }));
   expect(JSON.stringify(findings)).toContain("both copies lack data");
 });
+
+test("the cure for a folder with the data of a renamed pool asks for no restart", () => {
+  const unfit = "/srv/data has a copy of the data of pool shop, which may be old. Write the id shop back";
+  const findings = diagnose(facts({ hosts: [primary, { ...standby, report: report({}, { unfit }) }] }));
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(/needs no restart$/);
+});

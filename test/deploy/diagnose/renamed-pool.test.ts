@@ -83,3 +83,13 @@ pools:
   expect(configOf(text).pools.map(({ id }) => id)).toEqual(["main", "orders"]);
   expect(configOf(text).pools[1]?.app).toBe("/srv/my shop/app.ts");
 });
+
+test("the doctor does not guess which of two new pools has taken the place of an old one", () => {
+  const pools = [seen.pools[0]!, { ...seen.pools[0]!, pool: parsePoolId("shop") }];
+  const findings = diagnose(facts({ vault: { ...seen, pools, unconfigured: [ORDERS] } }));
+  expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({
+    level: "error",
+    text: expect.stringMatching(/; the pools main, shop are newer$/),
+    mend: expect.stringContaining("hotspare restore --pool <new id> --to new.db"),
+  });
+});

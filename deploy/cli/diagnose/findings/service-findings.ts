@@ -10,7 +10,7 @@ import {
   soleHostOf,
   soleHostText,
 } from "../../../../shared/formats/revisions/pool-decisions.ts";
-import { NO_DATA_YET } from "../../../../host/program/data/first-data.ts";
+import { NO_DATA_YET, OF_FORMER_POOL } from "../../../../host/program/data/first-data.ts";
 import {
   ENTRY_FAILED,
   ENTRY_UNKNOWN,
@@ -295,6 +295,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
     unfit: new RegExp(`^${NO_DATA_YET}`),
     mend: "let the pool begin on one host; this one then follows without a restart",
   },
+  { unfit: new RegExp(OF_FORMER_POOL), mend: "do one of these; the host needs no restart" },
   { unfit: FENCED, mend: "find out why the host was deposed, then run hotspare reenrol with its name" },
 ];
 const FORMER_APP =

@@ -93,6 +93,11 @@ function unconfigured(lost: UnconfiguredPool, { pools }: Seen, { status, config 
       `${text}; pool ${imported.pool} was imported later`,
       `if the pools that serve now have its data, ${awayText(lost.pool, place)}; otherwise ${unconfiguredAdvice(lost, null, place, app)}`,
     );
+  // The vault does not say which of several new pools has the routes of this one.
+  if (replacing.length > 1) {
+    const names = replacing.map(({ pool }) => pool).join(", ");
+    return lastingError(SUBJECT, `${text}; the pools ${names} are newer`, unconfiguredAdvice(lost, "<new id>", place));
+  }
   const what = stateOf(newer.pool) === "serving" ? "serves now" : "takes its place";
   const advice = unconfiguredAdvice(lost, newer.pool, place);
   return lastingError(SUBJECT, `${text}; pool ${newer.pool}, which ${what}, is newer`, advice);
