@@ -40,6 +40,8 @@ interface Judged {
 const PAUSE_FACTOR = 20;
 const MIN_PAUSE_MS = 60_000;
 const MAX_TRIAL_MS = 3_600_000;
+/** A trial writes nothing to the vault, so that time is assumed: 5 MiB a second, as to two members over 100 Mbit/s. */
+const PUBLISHED_PER_MS = (5 * 1024 * 1024) / 1000;
 /** Maximum length of a text in a report, in characters. */
 const MAX_TEXT = 900;
 
@@ -63,7 +65,7 @@ export class SchemaFitness {
     return this.#untried;
   }
 
-  /** How long the missing entries took on a copy of the state; `null`: none is missing, or none took long. */
+  /** How long the missing entries took on a copy of the state, plus the time to publish their rows; `null`: none is missing, or none took long. */
   get trialMs(): number | null {
     return this.#trialMs;
   }
@@ -145,10 +147,12 @@ export class SchemaFitness {
     this.#trial = trial;
     const cancel: Cancel = clock.after(MAX_TRIAL_MS, () => trial.kill("the trial took longer than an hour"));
     let failure: unknown = null;
+    let publishMs = 0;
     try {
       mkdirSync(folder, { recursive: true });
       trial.lowerPriority();
       const { rowBytes = 0 } = await trial.ask({ type: "try", entries: schema, copy: join(folder, "state.db") });
+      publishMs = rowBytes / PUBLISHED_PER_MS;
       if (this.#trial === trial) await this.#options.room.watch(ids, rowBytes);
     } catch (error) {
       failure = error;
@@ -165,7 +169,7 @@ export class SchemaFitness {
         : `it could not try schema entry ${ids} on a copy of its state: ${reasonOf(failure)}`.slice(0, MAX_TEXT);
     this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
     const nowMs = clock.monotonicMs();
-    this.#trialMs = failure === null ? Math.round(nowMs - beganMs) : null;
+    this.#trialMs = failure === null ? Math.round(nowMs - beganMs + publishMs) : null;
     this.#nextTrialMs = nowMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));
     onTried();
   }

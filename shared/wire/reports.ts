@@ -67,7 +67,7 @@ export const PoolReport = Type.Object({
   work: Type.Optional(Work),
   /** Why nobody knows yet whether the application's new schema entries suit the rows; absent: it is known. */
   untried: Type.Optional(Text),
-  /** How long the schema entries that this host would apply first took on a copy of the state; absent: none took long. */
+  /** How long the schema entries that this host would apply first probably take, judged by a trial; absent: none took long. */
   entriesMs: Type.Optional(Millis),
   /** Why the workers of the application end again and again here; absent: they do not. */
   workerProblem: Type.Optional(Text),

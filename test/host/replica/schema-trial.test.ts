@@ -9,6 +9,7 @@ import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { openStore, type SqliteStore } from "../../../host/store/sqlite-store.ts";
 import { trySchema } from "../../../host/store/try-schema.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { until } from "../../until.ts";
 import { HandClock } from "./hand-clock.ts";
 import { POOL } from "./cluster.ts";
 import { CopyFolder } from "./machine.ts";
@@ -99,6 +100,16 @@ test("a host whose entries ran for longer than their trial before an interruptio
   await clock.pass(25_000);
   fitness.failed(store, new HotspareError("HS_NOT_PRIMARY", { pool: POOL }));
   expect(fitness.trialMs).toBe(25_000);
+});
+
+test("the forecast for entries that write many rows includes the time to publish these", async () => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  fitness.judge(store);
+  await clock.pass(7000);
+  asked[0]?.resolve({ ...DONE, rowBytes: 150 * 1024 * 1024 });
+  await until(() => fitness.trialMs !== null);
+  expect(fitness.trialMs).toBe(37_000);
+  fitness.stop();
 });
 
 test("a standby reports a trial for which the disk has no room, and stays a candidate", async () => {
