@@ -165,6 +165,7 @@ export async function runProxy(
     clock: systemClock,
     log,
     effective: decided.effective,
+    onChangeSeen: proxy.expectPause,
     apply: (status) => {
       proxy.configure(status);
       ({ hosts } = status.config);

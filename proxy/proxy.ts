@@ -231,6 +231,7 @@ class ProxyNode {
         configure: (status) => this.configure(status),
         publish: (event) => this.#publish(event),
         setReloading: (isReloading) => this.#keeper?.setReloading(isReloading),
+        expectPause: () => this.#keeper?.expectPause(),
         lend: () => this.#traffic.lend(),
         withdraw: () => this.#withdraw(),
         resume: () => this.#resume(own),

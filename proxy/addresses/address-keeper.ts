@@ -13,6 +13,7 @@ import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import {
   holderRulesOf,
+  MAX_SILENT_MS,
   BEAT_MS,
   mayMisleadRoute,
   newHolderState,
@@ -84,6 +85,7 @@ export class AddressKeeper {
   #handover: Promise<void> | null = null;
   #stops = false;
   #isReloading = false;
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
   #decides = false;
   readonly #service: ContinuedService;
   /** It has given up addresses because it seems to be cut off, and still does. */
@@ -156,6 +158,11 @@ export class AddressKeeper {
     await sleep(this.#options.clock, LATE_MS);
     // After a pause some still wait to be accepted. The system would reset them when the listener closes.
     for (let turn = 0; turn < BACKLOG; turn += 1) await new Promise<void>((resolve) => void setImmediate(resolve));
+  }
+
+  /** Tells the other proxies that the next beats may be late. */
+  expectPause(): void {
+    this.#busyUntilMs = this.#options.clock.monotonicMs() + 2 * MAX_SILENT_MS;
   }
 
   setReloading(isReloading: boolean): void {
@@ -356,7 +363,7 @@ export class AddressKeeper {
     const unheard = unheardProxies(this.#state, clock.monotonicMs(), this.#rules);
     const more = {
       witnessed: witnessedBy(this.#state),
-      reloads: this.#isReloading || this.#service.inherited !== null,
+      reloads: this.#isReloading || this.#service.inherited !== null || clock.monotonicMs() < this.#busyUntilMs,
     };
     this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, ...more }, config().proxies);
   }

@@ -22,6 +22,8 @@ export interface ConfigReloaderOptions {
   readonly log: Log;
   /** Returns the configuration that applies for this file. The result may change without the file; call `refresh` then. */
   readonly effective: (file: Config) => Config;
+  /** Called some time before a changed file is checked and applied, which keeps the thread busy if the file is long. */
+  readonly onChangeSeen?: () => void;
   /** Called after each change has been applied. */
   readonly apply: (status: ConfigStatus) => void;
 }
@@ -39,6 +41,7 @@ export class ConfigReloader {
   #secretProblem: string | null = null;
   /** `null`: it does not follow the file yet. */
   #text: SettledFile<string> | null = null;
+  #lastText: string | null = null;
 
   constructor(options: ConfigReloaderOptions) {
     this.#options = options;
@@ -64,7 +67,7 @@ export class ConfigReloader {
     this.#text = new SettledFile({
       paths: [config.file],
       unwatched: "cannot watch the configuration file for changes: this node reads it at intervals instead",
-      read: () => readConfigAgain(config.file),
+      read: () => this.#read(),
       textOf: (text) => text,
       use: (reading, isNew) => isNew && this.#judge(reading),
       pollMs: POLL_MS,
@@ -89,6 +92,13 @@ export class ConfigReloader {
     const { effective, owner } = this.#options;
     const { problem } = this.#status;
     this.#publish({ ...runningConfig(this.#status.config, effective(this.#file), owner), problem });
+  }
+
+  async #read(): Promise<string> {
+    const text = await readConfigAgain(this.#options.config.file);
+    if (text !== (this.#lastText ?? text)) this.#options.onChangeSeen?.();
+    this.#lastText = text;
+    return text;
   }
 
   #judge({ content, text }: Reading<string>): void {

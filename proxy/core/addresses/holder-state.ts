@@ -90,7 +90,7 @@ export interface HolderReport extends HolderFitness {
   readonly unheard?: readonly string[];
   /** Addresses whose holders it hears, and finds fit. Absent: an older proxy. */
   readonly witnessed?: readonly string[];
-  /** A new process takes its place, so its beats may be late, and its port is closed for a moment. */
+  /** Its beats may be late: it reads a new configuration, or a new process takes its place, which closes its port for a moment. */
   readonly reloads?: boolean;
 }
 
@@ -244,6 +244,25 @@ export const slackMsOf = ({ pools = 0, timeoutMs = USUAL_TIMEOUT_MS }: HolderRul
     MAX_SLACK_MS,
     SLACK_MS_PER_POOL * Math.max(0, pools - FEW_POOLS) + Math.max(0, timeoutMs - USUAL_TIMEOUT_MS),
   );
+
+/** Time for which this proxy did not run says nothing of the others. */
+export function withoutOwnPause(state: HolderState, nowMs: number): HolderState {
+  const pausedMs = nowMs - state.seenMs - BEAT_MS;
+  if (pausedMs < BEAT_MS) return { ...state, seenMs: nowMs };
+  const peers = [...state.peers].map(([id, peer]) => [id, { ...peer, heardMs: peer.heardMs + pausedMs }] as const);
+  return { ...state, seenMs: nowMs, peers: new Map(peers) };
+}
+
+/** Pools that were just added keep the other proxies busy, too, so their next beat may be the late one. */
+export function withSlack(state: HolderState, nowMs: number, rules: HolderRules): HolderState {
+  const slackMs = slackMsOf(rules);
+  const short = [...state.peers].filter(
+    ([, peer]) => peer.slackMs < slackMs && nowMs - peer.heardMs <= silentLimitMs(peer),
+  );
+  if (short.length === 0) return state;
+  const longer = short.map(([id, peer]) => [id, { ...peer, slackMs }] as const);
+  return { ...state, peers: new Map([...state.peers, ...longer]) };
+}
 
 /** Returns how long `routed` counts as unchanged. Proxies finish a takeover of many pools several seconds apart. */
 export const routedFor = (sinceMs: number, nowMs: number, rules: HolderRules): number =>

@@ -25,6 +25,8 @@ import {
   SILENT_MS,
   silentLimitMs,
   slackMsOf,
+  withoutOwnPause,
+  withSlack,
   UNROUTED_MS,
   wayToTake,
   type AddressClaim,
@@ -60,7 +62,7 @@ export type HolderEvent =
   | { readonly type: "rival"; readonly address: string };
 
 export function stepHolders(state: HolderState, event: HolderEvent, nowMs: number, rules: HolderRules): HolderState {
-  const awake = withAddresses(withoutOwnPause(state, nowMs), nowMs, rules);
+  const awake = withAddresses(withSlack(withoutOwnPause(state, nowMs), nowMs, rules), nowMs, rules);
   const heard = withEvent(awake, event, nowMs, rules);
   const members = membersOf(heard, nowMs, rules);
   const isAlone = members.length === 1;
@@ -245,14 +247,6 @@ function withWriter(
 ): Pick<HolderState, "wroteMs" | "writerMs" | "idleMs"> {
   const writerMs = prospect === "takeover" || writer?.writes === true ? nowMs : (writer?.wroteMs ?? lastMs);
   return { wroteMs: writer?.wroteMs ?? null, writerMs, idleMs: nowMs - writerMs };
-}
-
-/** Time for which this proxy did not run says nothing of the others. */
-function withoutOwnPause(state: HolderState, nowMs: number): HolderState {
-  const pausedMs = nowMs - state.seenMs - BEAT_MS;
-  if (pausedMs < BEAT_MS) return { ...state, seenMs: nowMs };
-  const peers = [...state.peers].map(([id, peer]) => [id, { ...peer, heardMs: peer.heardMs + pausedMs }] as const);
-  return { ...state, seenMs: nowMs, peers: new Map(peers) };
 }
 
 const sinceMs = (before: HolderFitness, after: HolderFitness, lastMs: number, nowMs: number): number =>

@@ -16,6 +16,8 @@ let file: string;
 let keeper: ConfigReloader;
 let applied: ConfigStatus[];
 let errors: object[];
+/** The interval that applied when a change was announced. */
+let announced: number[];
 let effective: (config: Config) => Config;
 let files = 0;
 
@@ -33,7 +35,14 @@ function begin(): void {
   const log: Log = { ...silentLog, error: (fields) => errors.push(fields) };
   const owner = { kind: "host", id: parseNodeId("host-a") } as const;
   const given = { config: loadConfig(file, {}), owner, env: {}, clock: quickClock, log };
-  keeper = new ConfigReloader({ ...given, effective: (config) => effective(config), apply: (to) => applied.push(to) });
+  announced = [];
+  const onChangeSeen = (): void => void announced.push(keeper.status.config.health.intervalMs);
+  keeper = new ConfigReloader({
+    ...given,
+    onChangeSeen,
+    effective: (config) => effective(config),
+    apply: (to) => applied.push(to),
+  });
   keeper.start();
 }
 
@@ -54,6 +63,16 @@ it("the reloader takes a file that is edited in place or replaced, again and aga
   write("450ms");
   await has(450);
   expect(last()).toMatchObject({ problem: null, pendingRestart: [] });
+});
+
+it("the reloader announces a change before it applies it", async () => {
+  write("300ms");
+  await has(300);
+  announced = [];
+  write("350ms", `${file}.new`);
+  renameSync(`${file}.new`, file);
+  await has(350);
+  expect(announced).toEqual([300]);
 });
 
 it("the reloader takes another file when the link to it changes", async () => {

@@ -60,6 +60,12 @@ test.each([
   expect(membersOf(stepHolders(state, { type: "refused", proxy: SECOND }, 0, rules), 101, rules)).toHaveLength(1);
 });
 
+test("pools that are added lengthen the wait for a proxy whose last beat came before", () => {
+  const rules = { ...RULES, pools: 300 };
+  const state = stepHolders(heard({}), { type: "tick" }, 10, rules);
+  expect([2500, 2501].map((nowMs) => membersOf(state, nowMs, rules).length)).toEqual([2, 1]);
+});
+
 test.each([
   [50, 1000],
   [1000, 1750],
