@@ -1,5 +1,5 @@
 /** Watches the code of the applications of a cluster, for `hotspare up --watch`. */
-import { unwatchFile, watchFile, type Stats } from "node:fs";
+import { existsSync, unwatchFile, watchFile, type Stats } from "node:fs";
 import { dirname, extname, isAbsolute, join, resolve, sep } from "node:path";
 import { watch, type FSWatcher } from "chokidar";
 import type { Cancel, Clock } from "../../../../shared/clock.ts";
@@ -28,6 +28,8 @@ const CODE = new Set([
 ]);
 /** It counts only if an application reads it. */
 const PAGE = ".html";
+/** A package manager writes it when it has installed all packages. */
+const LOCK_FILES = ["package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 const FOREIGN = new Set(["node_modules", "__pycache__", "venv"]);
 
 /** The folder of each application, and the one in which an existing server starts; empty: there is no code to watch. */
@@ -72,7 +74,10 @@ export async function watchFiles(
     cancelSearch();
     cancelSearch = clock.after(WRITTEN_MS, () => void (over.signal.aborted || imported.add(findImported())));
   };
-  const imported = watch([file, ...findImported()], { ignoreInitial: true }).on("all", (_, path) => edited(path));
+  const imported = watch([file, ...entries.flatMap(lockFilesOf), ...findImported()], { ignoreInitial: true }).on(
+    "all",
+    (_, path) => edited(path),
+  );
   const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);
   const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
@@ -102,6 +107,13 @@ export async function watchFiles(
     for (const end of ends) end();
     await Promise.all([...watchers.values()].map((watcher) => watcher.close()));
   };
+}
+
+/** Returns those of the nearest folder that has any. An existing server may install its packages at each start, so it has none. */
+function lockFilesOf(path: string): readonly string[] {
+  const folder = dirname(path);
+  const found = LOCK_FILES.map((name) => join(folder, name)).filter((lock) => existsSync(lock));
+  return found.length > 0 || folder === path ? found : lockFilesOf(folder);
 }
 
 /** Chokidar tells of only the first change of a file within 50 ms. */

@@ -49,27 +49,31 @@ it("a server that builds the same code again is not started anew, but after a de
   await until(() => seen.includes(source));
 });
 
-it.each(["shop/prices.json", "shop/settings.json", "common/tax.ts", "common/rates.json", "shop/index.html"])(
-  "%s counts because the application loads it, and no file that it only writes",
-  async (name) => {
-    const top = mkdtempSync(join(root, "imports-"));
-    const files = {
-      "hotspare.yaml": "",
-      "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; require("./settings"); readFileSync(join(here, "..", "shop/index.html")); save(new URL("./report.json", url), "./report.html");`,
-      "common/tax.ts": 'import rates from "./rates.json" with { type: "json" };',
-      "shop/report.json": "",
-      [name]: "",
-    };
-    for (const folder of ["shop", "common"]) mkdirSync(join(top, folder));
-    for (const [path, text] of Object.entries(files)) writeFileSync(join(top, path), text);
-    const config = configOf(EXAMPLE);
-    const pools = config.pools.map((pool) => ({ ...pool, app: join(top, "shop/app.ts") }));
-    const seen: string[] = [];
-    const file = join(top, "hotspare.yaml");
-    onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
-    for (const report of ["report.json", "report.html"]) writeFileSync(join(top, "shop", report), "{}");
-    writeFileSync(join(top, name), "{}");
-    await until(() => seen.length > 0);
-    expect(new Set(seen)).toEqual(new Set([join(top, name)]));
-  },
-);
+it.each([
+  "shop/prices.json",
+  "shop/settings.json",
+  "common/tax.ts",
+  "common/rates.json",
+  "shop/index.html",
+  "package-lock.json",
+])("%s counts because the application loads it, and no file that it only writes", async (name) => {
+  const top = mkdtempSync(join(root, "imports-"));
+  const files = {
+    "hotspare.yaml": "",
+    "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; require("./settings"); readFileSync(join(here, "..", "shop/index.html")); save(new URL("./report.json", url), "./report.html");`,
+    "common/tax.ts": 'import rates from "./rates.json" with { type: "json" };',
+    "shop/report.json": "",
+    [name]: "",
+  };
+  for (const folder of ["shop", "common"]) mkdirSync(join(top, folder));
+  for (const [path, text] of Object.entries(files)) writeFileSync(join(top, path), text);
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, app: join(top, "shop/app.ts") }));
+  const seen: string[] = [];
+  const file = join(top, "hotspare.yaml");
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
+  for (const report of ["report.json", "report.html"]) writeFileSync(join(top, "shop", report), "{}");
+  writeFileSync(join(top, name), "{}");
+  await until(() => seen.length > 0);
+  expect(new Set(seen)).toEqual(new Set([join(top, name)]));
+});
