@@ -183,6 +183,18 @@ describe("a worker that ends by itself", () => {
     expect(all.problem).toBeNull();
   });
 
+  it("is no longer reported as missing when it runs with a file that has come", async () => {
+    const all = workers();
+    all.start();
+    for (const restartMs of [100, 200]) {
+      last().print(`Error: the worker ${import.meta.filename} does not exist. Correct it`);
+      last().end();
+      if (restartMs === 200) expect(all.problem).toContain("does not exist");
+      await clock.pass(restartMs);
+    }
+    expect(all.problem).toBeNull();
+  });
+
   it("is reported with the reason when its memory ran out", async () => {
     const all = workers();
     all.start();
