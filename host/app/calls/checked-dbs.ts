@@ -133,6 +133,7 @@ export class CheckedDbs {
           throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
         db.exec(sql);
         call.hasInserted = true;
+        if (this.#isOfUser) this.#lookForObjects(sql, [], exec);
         // Scripts are often long, and seldom have a place for a value.
         if (/[?:@$]/.test(sql)) this.#look(sql, [], exec);
       });
@@ -154,7 +155,7 @@ export class CheckedDbs {
         isUsed = true;
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
-        if (this.#isOfUser) this.#lookForObjects(parameters, callee);
+        if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -203,8 +204,8 @@ export class CheckedDbs {
     call.hasInserted = INSERTS.test(sql);
   }
 
-  #lookForObjects(parameters: Values, callee: (...args: never[]) => unknown): void {
-    const reason = findObjectText(parameters);
+  #lookForObjects(sql: string, parameters: Values, callee: (...args: never[]) => unknown): void {
+    const reason = findObjectText(sql, parameters);
     // Clients may send such texts for ever.
     if (reason === null || this.#objectTexts >= MAX_TRACES) return;
     this.#objectTexts += 1;

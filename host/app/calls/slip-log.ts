@@ -82,13 +82,13 @@ export class SlipLog {
   /** The application may have wanted the answer to be first, so this is no error. */
   waited(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place } of slips)
-      if (this.#isNew(place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_WAITED);
+      if (this.#isNewFor(request, place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_WAITED);
   }
 
   /** The calls have ended before the answer, but nobody looked at their results. */
   unused(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place } of slips)
-      if (this.#isNew(place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_UNUSED);
+      if (this.#isNewFor(request, place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_UNUSED);
   }
 
   /** No error, because programs may rely on it. */
@@ -185,6 +185,11 @@ export class SlipLog {
   staleRowid(place: string | null): void {
     const reason = "its value is of another write. Return the id from the write that inserts the row";
     if (this.#isNew(place, ROWID_STALE)) this.#log.warn({ place, reason }, ROWID_STALE);
+  }
+
+  /** The place may be in a helper, before which several routes lack an `await`. */
+  #isNewFor(request: FastifyRequest, place: string | null): boolean {
+    return this.#isNew(place, placeOfRoute(request) ?? "");
   }
 
   #isNew(place: string | null, what = ""): boolean {

@@ -182,7 +182,7 @@ export class WorkerClient implements WorkerPool {
   #lookForValues(query: Query, callee: Callee | undefined): void {
     const [sql, ...parameters] = typeof query === "string" ? [query] : query;
     const missing = this.#missing.find(sql, parameters);
-    const reason = missing ?? findObjectText(parameters);
+    const reason = missing ?? findObjectText(sql, parameters);
     if (reason === null || this.#looks >= MAX_LOOKS) return;
     // The end of a job comes here a second time, when its line is no longer known.
     if (callee !== undefined) this.#early.add(sql);

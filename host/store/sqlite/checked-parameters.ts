@@ -135,9 +135,12 @@ function classOf(value: unknown): string {
 const OBJECT_TEXT = /\[object (?:Promise|Object)]/;
 const MAX_SEARCHED = 1000;
 
-/** Finds what JavaScript makes of an object or a promise in a text. Returns the reason for the log; `null`: no value has such a text. */
-export function findObjectText(values: readonly unknown[]): string | null {
-  const text = values.find((one) => typeof one === "string" && one.length < MAX_SEARCHED && OBJECT_TEXT.test(one));
+const hasObjectText = (value: unknown): boolean =>
+  typeof value === "string" && value.length < MAX_SEARCHED && OBJECT_TEXT.test(value);
+
+/** Finds what JavaScript makes of an object or a promise in a text. Returns the reason for the log; `null`: neither the statement nor a value has such a text. */
+export function findObjectText(sql: string, values: readonly unknown[]): string | null {
+  const text = hasObjectText(sql) ? sql : values.find(hasObjectText);
   if (typeof text !== "string") return null;
   return text.includes("[object Promise]")
     ? "it has [object Promise]. Is an `await` missing?"

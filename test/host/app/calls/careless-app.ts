@@ -715,6 +715,13 @@ export default (async (app, { pool }) => {
     const name: unknown = nextTurn("ann");
     return pool.write(request, (db) => db.prepare(INSERT).run(`by ${String(name)}`));
   });
+  app.post("/promise-in-sql", (request) => {
+    const name: unknown = nextTurn("ann");
+    return pool.write(request, (db) => db.prepare(INSERT.replace("?", `'in ${String(name)}'`)).run());
+  });
+  const addGuest = async (request: FastifyRequest) => await pool.write(request, (db) => db.prepare("select 1").get());
+  app.post("/first-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
+  app.post("/second-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
   app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));

@@ -90,6 +90,7 @@ it.each([
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
   ["/promise-in-text", "[object Promise]", "pool.write"],
+  ["/promise-in-sql", "[object Promise]", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
@@ -98,6 +99,12 @@ it.each([
   expect(logged).toHaveLength(1);
   expect(logged[0]?.reason).toContain(reason);
   expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
+});
+
+it("the log names each route that calls a shared helper without `await`, once", async () => {
+  for (const path of ["/first-guest", "/first-guest", "/second-guest"]) expect(await post(path)).toBe("200");
+  await until(() => logged.length >= 2);
+  expect(logged).toMatchObject([{ path: "/first-guest" }, { path: "/second-guest" }]);
 });
 
 it("the log names a write that the listener of a WebSocket does not await, and no call that it awaits", async () => {
