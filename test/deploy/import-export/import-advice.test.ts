@@ -212,3 +212,16 @@ it.each([
     expect(err.split("\n").filter(Boolean)).toEqual(lost.map((text) => expect.stringContaining(text)));
   },
 );
+
+it("import names an index, a view, NOT NULL and AUTOINCREMENT that the application lacks", async () => {
+  const table = "create table t (id integer primary key autoincrement, a text not null, b text)";
+  makeFile(
+    pool.path("t.db"),
+    `${table}; create index i on t (a); create index j on t (b); create view v as select * from t`,
+  );
+  const own = "create table t (id integer primary key, a text, b text); create index other on t (b, a)";
+  makeApp(pool.path("app.mjs"), [{ id: "t", sql: own }]);
+  const { code, err } = await importFile("t.db");
+  const lost = ["index on (a)", "NOT NULL for a", "AUTOINCREMENT", "view v"];
+  expect([code, err.split("\n")]).toEqual([0, lost.map((text) => expect.stringContaining(text))]);
+});

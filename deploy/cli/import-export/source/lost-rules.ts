@@ -16,7 +16,10 @@ export function lostRules({ database }: SourceFile, state: DatabaseSync, tables:
     );
     const ownRules = rulesOf(state, table);
     const rules = [...rulesOf(database, table)].filter(([what]) => !ownRules.has(what)).map(([, text]) => text);
+    const ownIndexes = [...indexesOf(state, table), ...ownKeys];
+    const indexes = indexesOf(database, table).filter(([first]) => !ownIndexes.some(([own]) => own === first));
     const added = [
+      ...indexes.map((names) => `index on (${names.join(", ")})`),
       ...keys.map((key) => `unique key (${key.join(", ")})`),
       ...triggers.map((name) => `trigger ${name}`),
     ];
@@ -41,10 +44,13 @@ function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
   const parts = partsOf(sql.slice(sql.indexOf("(") + 1));
   const rules = new Map<string, string>();
   // `--schema` itself says what a key loses.
-  const columns = db.prepare("select name, dflt_value from pragma_table_xinfo(?) where pk = 0").all(table);
+  const columns = db
+    .prepare('select name, dflt_value, "notnull" as is_required from pragma_table_xinfo(?) where pk = 0')
+    .all(table);
   for (const column of columns) {
     const [name, value] = [String(column["name"]), String(column["dflt_value"] ?? "null")];
     if (foldName(value) !== "null") rules.set(`default ${foldName(name)}`, `the default ${value} for ${name}`);
+    if (column["is_required"] === 1) rules.set(`required ${foldName(name)}`, `NOT NULL for ${name}`);
     const definition = bareSql(parts.find((part) => isColumn(part, name)) ?? "").replace(/\(.*\)/, "");
     const [, collation] = /\bCOLLATE (NOCASE|RTRIM)\b/.exec(definition) ?? [];
     if (collation !== undefined) rules.set(`collate ${foldName(name)}`, `COLLATE ${collation} for ${name}`);
@@ -56,13 +62,14 @@ function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
     const text = isActive ? `${reference} with ON DELETE ${action}` : reference;
     rules.set(`references ${names} ${isActive ? action : ""}`, text);
   }
+  if (/\bAUTOINCREMENT\b/.test(bareSql(sql))) rules.set("counter", "AUTOINCREMENT, so that no id is used again");
   if (/\bCHECK ?\(/.test(bareSql(sql))) rules.set("check", "a CHECK");
   return rules;
 }
 
 const REFERENCES = `select group_concat(lower("from"), ', ' order by seq) as names, on_delete from pragma_foreign_key_list(?) group by id`;
 
-/** Returns a warning for each setting of the file that the pool lacks. @param derived as in `Match` */
+/** Returns a warning for each setting and view of the file that the pool lacks. @param derived as in `Match` */
 export function lostSettings(
   { database }: SourceFile,
   state: DatabaseSync,
@@ -75,9 +82,16 @@ export function lostSettings(
       (sql) => `The application lacks a setting of ${table} in the file. Add it as a new schema entry: ${sql}`,
     );
   });
+  const ownViews = new Set(viewsOf(state).map(foldName));
+  const views = viewsOf(database)
+    .filter((name) => !ownViews.has(foldName(name)))
+    .map(
+      (name) =>
+        `The file has the view ${name}, and the application lacks it. If you need it, add it as a new schema entry`,
+    );
   const version = Number(database.prepare("pragma user_version").get()?.["user_version"]);
   const lost = `The file has user_version ${version}, and a pool has none. If your migrations read it, make them schema entries`;
-  return version === 0 ? searches : [...searches, lost];
+  return [...searches, ...views, ...(version === 0 ? [] : [lost])];
 }
 
 /** The primary key is one of them, but may have no index. */
@@ -90,6 +104,22 @@ const uniqueKeysOf = (db: DatabaseSync, table: string): readonly (readonly strin
     )
     .all({ table })
     .map(({ names }) => JSON.parse(String(names)) as readonly string[]);
+
+/** Those that only make queries fast. */
+const indexesOf = (db: DatabaseSync, table: string): readonly (readonly string[])[] =>
+  db
+    .prepare(
+      `select json_group_array(lower(coalesce(c.name, 'an expression')) order by c.seqno) as names
+       from pragma_index_list(?) i, pragma_index_info(i.name) c where not i."unique" group by i.name`,
+    )
+    .all(table)
+    .map(({ names }) => JSON.parse(String(names)) as readonly string[]);
+
+const viewsOf = (db: DatabaseSync): readonly string[] =>
+  db
+    .prepare("select name from main.sqlite_schema where type = 'view'")
+    .all()
+    .map(({ name }) => String(name));
 
 const triggersOf = (db: DatabaseSync, table: string): readonly string[] =>
   db
