@@ -177,7 +177,7 @@ export class AppServer {
   }: AppServerOptions) {
     this.pool = access.id;
     this.#hasCodeOfUser = !OWN_APPS.has(app.name);
-    this.unrepeatable = new UnrepeatableRequests(clock);
+    this.unrepeatable = new UnrepeatableRequests(clock, log);
     // Proxies must hear that the paused handlers have not begun before they hear of the next primary.
     access.on("standby", () => this.unrepeatable.resume());
     this.failedWrites = new FailedWrites(clock);

@@ -5,15 +5,19 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { PoolConfig } from "../../shared/config/settings/config.ts";
+import type { Log } from "../../shared/log.ts";
 import { ATTEMPT_HEADER, readCount, RESUMABLE_HEADERS } from "../../shared/wire/headers.ts";
 
 /** What proxies keep of a pool's bodies. */
 export type KeptBodies = Pick<PoolConfig["replay"], "bodyBytes" | "diskBytes" | "stream">;
 
 const LOOK_MS = 10;
+/** After this time somebody wonders why the pool has not moved. */
+const NOTICED_MS = 1500;
 
 export class UnrepeatableRequests {
   readonly #clock: Clock;
+  readonly #log: Pick<Log, "warn">;
   /** Requests without a complete response. */
   readonly #requests = new Map<IncomingMessage, ServerResponse>();
 
@@ -21,8 +25,9 @@ export class UnrepeatableRequests {
   readonly #runOnce = new WeakSet<IncomingMessage>();
   #pause: PromiseWithResolvers<void> | null = null;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, log: Pick<Log, "warn">) {
     this.#clock = clock;
+    this.#log = log;
   }
 
   add(request: IncomingMessage, response: ServerResponse): void {
@@ -57,11 +62,21 @@ export class UnrepeatableRequests {
     const untilMs = this.#clock.monotonicMs() + limitMs;
     let open = [...this.#requests.keys()].filter((request) => this.#holdsUp(request, kept));
     if (open.length === 0 || limitMs === 0) return false;
+    const cancel = this.#clock.after(NOTICED_MS, () => this.#tell(open, limitMs));
     while (open.length > 0 && this.#clock.monotonicMs() < untilMs) {
       await sleep(this.#clock, LOOK_MS);
       open = open.filter((request) => this.#holdsUp(request, kept));
     }
+    cancel();
     return true;
+  }
+
+  #tell([first]: readonly IncomingMessage[], limitMs: number): void {
+    if (first === undefined) return;
+    // The query may have secrets.
+    const [path] = (first.url ?? "").split("?", 1);
+    const reason = `no proxy can send ${first.method} ${path} again, so it may run for up to ${limitMs / 1000} s (takeover.finish)`;
+    this.#log.warn({ reason }, "the handover waits for a request");
   }
 
   #watch(request: IncomingMessage, response: ServerResponse): void {

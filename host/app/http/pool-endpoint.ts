@@ -6,6 +6,8 @@ import { deadline } from "../../../shared/deadline.ts";
 import type { AppServer } from "../app-server.ts";
 import { dropNow } from "./lingering-close.ts";
 
+const SLOW_CLOSE_MS = 3000;
+
 export class PoolEndpoint {
   readonly #server: AppServer;
   /** Number of current requests per connection. An upgraded connection counts as one request while it is open. */
@@ -54,7 +56,12 @@ export class PoolEndpoint {
     const cancel = deadline(clock, graceMs, () => this.abort());
     if (this.#underWay > 0) await new Promise<void>((resolve) => this.#closing.push(resolve));
     cancel();
-    await this.#server.close();
+    const reason = `an onClose or preClose hook has not ended after ${SLOW_CLOSE_MS / 1000} s. Is done() missing?`;
+    const { log } = this.#server.fastify;
+    const cancelWarning = clock.after(SLOW_CLOSE_MS, () =>
+      log.warn({ reason }, "the host waits for the application to close"),
+    );
+    await this.#server.close().finally(cancelWarning);
   }
 
   #begin(socket: Duplex): void {

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { request, type ClientRequest } from "node:http";
+import { pino } from "pino";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { AppListener } from "../../../host/app/http/app-listener.ts";
 import { AppServer } from "../../../host/app/app-server.ts";
@@ -18,11 +19,17 @@ let begun: number;
 let answered: number;
 /** Whether the application ends its work after the last byte. */
 let isDone: boolean;
+/** Whether its `onClose` hook ends. */
+let closes: boolean;
+let warnings: string[];
 
 beforeEach(async () => {
   [begun, answered, isDone] = [0, 0, true];
+  [closes, warnings] = [true, []];
+  const log = pino({ level: "warn" }, { write: (line) => void warnings.push(line) });
   const register = (fastify: AppServer["fastify"]): void => {
     fastify.addHook("onRequest", async () => void (begun += 1));
+    fastify.addHook("onClose", () => until(() => closes));
     fastify.addContentTypeParser("*", { parseAs: "string" }, (_, text, done) => done(null, text));
     fastify.addContentTypeParser("text/conversation", (_, body, done) => done(null, body));
     for (const path of ["/", "/streamed/x"]) fastify.post(path, () => until(() => isDone).then(() => "done"));
@@ -31,7 +38,7 @@ beforeEach(async () => {
   };
   const app = { name: "test", schema: [], register };
   access = new FakePoolAccess();
-  server = await AppServer.create({ access, app, clock: systemClock, log: silent });
+  server = await AppServer.create({ access, app, clock: systemClock, log });
   listener = new AppListener({ clock: systemClock, sockets: systemSockets, log: silent });
   listener.add(server);
   ({ port } = await listener.listen({ host: "127.0.0.1", port: 0 }));
@@ -130,4 +137,23 @@ it.each([
   access.serving = isKept;
   server.unrepeatable.resume();
   expect([(await asked).status, begun]).toEqual([status, Number(isKept)]);
+});
+
+it("the log names a request that holds a handover up", async () => {
+  isDone = false;
+  (await upload({ "content-length": "8", "hotspare-attempt": "2" }, "/?token=secret")).end("5678");
+  const ended = server.unrepeatable.ended(60_000, KEPT);
+  await until(() => warnings.length > 0);
+  isDone = true;
+  await ended;
+  expect(warnings).toEqual([expect.stringContaining("no proxy can send POST / again, so it may run for up to 60 s")]);
+});
+
+it("the log says that a hook of the application keeps the host from closing", async () => {
+  closes = false;
+  const closed = listener.close(0);
+  await until(() => warnings.length > 0);
+  closes = true;
+  await closed;
+  expect(warnings).toEqual([expect.stringContaining("an onClose or preClose hook has not ended")]);
 });
