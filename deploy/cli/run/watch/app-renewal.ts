@@ -45,6 +45,8 @@ const SLOW_MS = 10_000;
 
 const WAITS =
   "the code before goes on until a standby is ready with the new one. hotspare status shows why none is yet";
+const NOTICED_MS = 2000;
+const STILL_ENDS = `a host with earlier code has not ended yet, perhaps because of an open response. The new code waits for it, for ${HANDOVER_MS / 1000} s at most`;
 const KEPT =
   "no standby could serve with this code and configuration, so the serving host goes on with the code before it";
 
@@ -114,11 +116,12 @@ export class AppRenewal {
   async #renew(): Promise<void> {
     const { hosts, unanswered } = this.#options;
     await this.#untilHandedOver();
+    const hasSpare = this.#hasSpare();
     this.#isUnfinished = true;
     // Their clients wait for the new code, and lose nothing.
     const urgent = (await unanswered()).filter((host) => this.#start(host, "SIGTERM"));
     if (urgent.length > 0) await this.#untilOneIsReady(urgent);
-    const left = hosts.filter((host) => !urgent.includes(host));
+    const left = hosts.filter((host) => !urgent.includes(host) && !(hasSpare && this.#isLeaving(host)));
     const serving = this.#serving(left);
     const rankOf = (host: WatchedHost): number => (this.#offline.has(host) ? -1 : Number(host.isPrepared === true));
     const others = left.filter((host) => !serving.includes(host)).toSorted((a, b) => rankOf(b) - rankOf(a));
@@ -162,14 +165,24 @@ export class AppRenewal {
 
   /**
    * After a change during a renewal a serving host may be handing its pools over, and finishing its responses. Neither it nor
-   * the standby that takes the pools must be killed meanwhile.
+   * the standby that takes the pools must be killed meanwhile. When it only finishes responses, a third host can get the code.
    */
   async #untilHandedOver(): Promise<void> {
-    const { clock, serves } = this.#options;
+    const { clock, serves, note } = this.#options;
     const isHandingOver = (host: WatchedHost): boolean =>
-      this.#isLeaving(host) || (this.#leaving.has(host) && host.pid !== null && serves(host) && !this.#ready.has(host));
+      this.#isLeaving(host)
+        ? serves(host) || !this.#hasSpare()
+        : this.#leaving.has(host) && host.pid !== null && serves(host) && !this.#ready.has(host);
     const untilMs = clock.monotonicMs() + HANDOVER_MS;
+    const cancel = clock.after(NOTICED_MS, () => note(STILL_ENDS));
     while (this.#options.hosts.some(isHandingOver) && clock.monotonicMs() < untilMs) await sleep(clock, LOOK_MS);
+    cancel();
+  }
+
+  /** Whether a standby can start anew now. */
+  #hasSpare(): boolean {
+    const { hosts, serves } = this.#options;
+    return hosts.some((host) => !serves(host) && !this.#isLeaving(host) && !this.#offline.has(host));
   }
 
   /** Returns also if all of them have ended, or the code has changed again. */

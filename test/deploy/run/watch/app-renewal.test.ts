@@ -223,3 +223,31 @@ test("the first standby to get new code is none that is offline, although it was
   for (const one of hosts) Object.assign(one, { pid: null });
   expect(renewed).toEqual(["standby at once", "offline later"]);
 });
+
+test("a host that still finishes a response is left alone, and does not delay the next change", async () => {
+  const renewed: string[] = [];
+  const notes: string[] = [];
+  const host = (id: string): WatchedHost => ({ pid: 1, renew: (signal) => renewed.push(`${id} ${signal}`) > 0 });
+  const [first, second, third] = [host("first"), host("second"), host("third")];
+  let primary = first;
+  const renewal = new AppRenewal({
+    clock: systemClock,
+    hosts: [first, second, third],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => "ready",
+    note: (text) => notes.push(text),
+  });
+  renewal.changed("app.ts");
+  await until(() => renewed.length === 2);
+  for (const one of [second, third]) renewal.ready(Object.assign(one, { pid: 2 }));
+  await until(() => renewed.length === 3);
+  primary = second;
+  renewal.changed("app.ts");
+  await until(() => renewed.length >= 4);
+  renewal.ready(Object.assign(third, { pid: 3 }));
+  await until(() => renewed.length >= 5);
+  Object.assign(second, { pid: null });
+  expect(renewed.slice(2)).toEqual(["first SIGTERM", "third SIGKILL", "second SIGTERM"]);
+  expect(notes.filter((text) => !text.includes("has changed"))).toEqual([]);
+});
