@@ -42,7 +42,7 @@ const page = async (): Promise<string> =>
 test("a host with an expired certificate, and then all nodes", async () => {
   const status = (): Promise<string> => nodes.output("status");
   await until(async () => /tls\.public\.cert: the certificate of CN=expired expired on/.test(await status()));
-  expect(await page()).toContain("Nodes reject a certificate.");
+  expect(await page()).toContain("Clients reject a certificate.");
 
   install("host-b", expired);
   await restart("host-b");
