@@ -83,7 +83,7 @@ export const PoolReport = Type.Object({
   lostFiles: Type.Optional(LostFiles),
   /** Why this primary refuses every write, with an error code; absent: it does not, or an older host does not say. */
   writesRefused: Type.Optional(Text),
-  /** Why the vault has lately refused the fence with which this host was to follow `fence`. Absent: it has not, or an older host. */
+  /** Why the vault has refused this host's last attempt to take the pool over. Absent: it has not, or an older host. */
   fenceRefused: Type.Optional(Text),
   /** From a primary whose clock was set since it began to serve: so much later is it now than the dates of its commits. */
   clockStepMs: Type.Optional(Type.Number()),

@@ -185,7 +185,7 @@ export function refusedWrites(snapshot: ClusterSnapshot, pool: PoolId): string |
 export const stillRefusedText = (refused: string): string =>
   `clients cannot write now, and probably not afterwards: ${refused}${refused.includes("HS_VAULT_IO") ? NO_FENCE : ""}`;
 
-/** A full vault keeps a reserve for fences. */
+/** Only for errors of I/O: a full vault keeps a reserve for fences, so reads go on there. */
 const NO_FENCE = ". If the next host cannot write there either, no host serves, and reads stop, too";
 
 /** The new primary learns only from its first write whether it has the same trouble. */

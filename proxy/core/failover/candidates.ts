@@ -60,8 +60,8 @@ export function candidates(
 }
 
 /**
- * Returns hosts with long schema entries that leave their turn to others. While the vault refuses every fence, whoever tries at the
- * moment of the repair gets the pool, and an entry cannot be undone. They try again when their own refusal is no longer reported.
+ * Returns hosts with long schema entries that leave their turn to others. While the vault refuses every fence, the first host
+ * to try after the repair gets the pool, and an entry cannot be undone. Such a host tries again when it stops reporting its refusal.
  * @param failed hosts whose last order failed, and which get another one soon
  */
 export function keptBack(hosts: readonly HostHealth[], failed: readonly NodeId[], pool: PoolId): readonly NodeId[] {

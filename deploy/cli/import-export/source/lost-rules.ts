@@ -105,7 +105,7 @@ const uniqueKeysOf = (db: DatabaseSync, table: string): readonly (readonly strin
     .all({ table })
     .map(({ names }) => JSON.parse(String(names)) as readonly string[]);
 
-/** Those that only make queries fast. */
+/** Returns the columns of each index that is not unique. */
 const indexesOf = (db: DatabaseSync, table: string): readonly (readonly string[])[] =>
   db
     .prepare(

@@ -109,7 +109,7 @@ export async function watchFiles(
   };
 }
 
-/** Returns those of the nearest folder that has any. An existing server may install its packages at each start, so it has none. */
+/** Returns the lock files of the nearest folder that has any. Only for applications: an existing server may install packages at each start. */
 function lockFilesOf(path: string): readonly string[] {
   const folder = dirname(path);
   const found = LOCK_FILES.map((name) => join(folder, name)).filter((lock) => existsSync(lock));
