@@ -175,7 +175,7 @@ groups:
           runbook: docs/monitoring.md#vault-member-away
       - alert: HotspareVaultMemberNearlyFull
         # The vault has as much room as its second disk, so its own metric hides one that is full.
-        expr: min by (cluster, member) (hotspare_vault_member_free_bytes) < 1073741824
+        expr: min by (cluster, member) (hotspare_vault_member_free_bytes) < 1073741824 or max by (cluster, member) (hotspare_vault_member_few_inodes) == 1
         for: 5m
         labels: { severity: warning }
         annotations:

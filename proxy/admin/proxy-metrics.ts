@@ -129,6 +129,10 @@ function addGauges(registers: Registry[], status: () => ProxyStatus): void {
   gauge(registers, "hotspare_vault_member_free_bytes", "Free space on the disk of this member", ["member"], (set) => {
     for (const { id: member, freeBytes } of status().members) if (freeBytes !== null) set({ member }, freeBytes);
   });
+  gauge(registers, "hotspare_vault_member_few_inodes", "1 while this member's disk lacks inodes", ["member"], (set) => {
+    for (const { id: member, freeBytes, fewInodes } of status().members)
+      if (freeBytes !== null) set({ member }, fewInodes === undefined ? 0 : 1);
+  });
   addConfigGauges(registers, status);
   gauge(registers, "hotspare_maintenance", "1 while no takeover is ordered because of maintenance", [], (set) =>
     set({}, status().maintenance === null ? 0 : 1),

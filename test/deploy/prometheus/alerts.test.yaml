@@ -1056,6 +1056,20 @@ tests:
             exp_annotations:
               summary: "The disk of the vault's member host-c is nearly full"
               runbook: docs/monitoring.md#vault-member-nearly-full
+  - name: one member of the vault with free bytes, but no inodes
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_vault_member_free_bytes{cluster="shop", member="host-c"}', values: "5000000000x10" }
+      - { series: 'hotspare_vault_member_few_inodes{cluster="shop", member="host-a"}', values: "0x10" }
+      - { series: 'hotspare_vault_member_few_inodes{cluster="shop", member="host-c"}', values: "1x10" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: HotspareVaultMemberNearlyFull
+        exp_alerts:
+          - exp_labels: { cluster: "shop", member: "host-c", severity: "warning" }
+            exp_annotations:
+              summary: "The disk of the vault's member host-c is nearly full"
+              runbook: docs/monitoring.md#vault-member-nearly-full
   - name: jobs that wait, and jobs that were set aside
     interval: 1m
     input_series:

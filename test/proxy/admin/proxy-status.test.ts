@@ -192,6 +192,9 @@ test("metrics say which members of the vault vote, and nothing if they do not ta
   expect(away).toContain('hotspare_vault_member_votes{member="host-a"} 1');
   expect(away).toContain('hotspare_vault_member_votes{member="host-b"} 0');
   expect(away).toContain('hotspare_vault_member_free_bytes{member="host-a"} 7');
+  expect(away).toContain('hotspare_vault_member_few_inodes{member="host-a"} 0');
+  const full = await metricsOf({ ...status, members: members("").map((member) => ({ ...member, fewInodes: 0 })) });
+  expect(full).toContain('hotspare_vault_member_few_inodes{member="host-a"} 1');
   const refused = await metricsOf({ ...status, members: members("Check that all nodes have the same secret") });
   expect(refused).not.toContain("hotspare_vault_member_votes{");
 });
