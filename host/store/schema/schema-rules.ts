@@ -75,7 +75,7 @@ function judgeWork(work: TriggerWork | undefined, { table }: Definition, connect
  */
 const judgeVersion = ({ type, sql }: Definition, writeVersion: number): string | null =>
   writeVersion < RICH_SCHEMA_FORMAT && type === "table" && /\bAUTOINCREMENT\b|^CREATE VIRTUAL\b/.test(sql)
-    ? "AUTOINCREMENT, full-text tables and R-Trees need every host to be of this version; when they are, run hotspare upgrade finish"
+    ? `AUTOINCREMENT, full-text tables and R-Trees need version ${RICH_SCHEMA_FORMAT} of records. Give the entry records: ${RICH_SCHEMA_FORMAT}, so that it waits for hotspare upgrade finish`
     : null;
 
 interface Definition {

@@ -1,5 +1,6 @@
 /** One cause, one finding: what several checks find of the same trouble stands below the cause, with its cure. */
 import { describe, expect, test } from "vitest";
+import { Replicas, thrownBy } from "../../host/store/replicas.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
 import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
@@ -33,6 +34,10 @@ const away: DoctorFacts["vault"] = {
 };
 const unwritten = { probe: { ok: false, ageMs: 20_000, latencyMs: 1, reason: "ENOENT" } };
 const full = "host-a refuses writes: HS_VAULT_FULL: 7 bytes are free";
+
+const tooEarly = thrownBy(
+  () => new Replicas([{ id: "b", sql: "create table b (id integer primary key autoincrement)" }]),
+).message;
 
 const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, text: RegExp, cure: RegExp])[] = [
   [
@@ -210,6 +215,12 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     },
     /Cannot apply the schema entry b: UNIQUE/,
     /^start one host with the application from before that entry/,
+  ],
+  [
+    "a new schema entry needs newer records on all hosts, so that none serves and could finish the upgrade",
+    { hosts: [primary, standby].map((host) => ({ ...host, report: report({}, { unfit: tooEarly }) })) },
+    /Give the entry records: 2/,
+    /^do that in the application of each host .* run hotspare upgrade finish/,
   ],
   ...["its text was changed after it ran", "it ran as number 2"].map((reason): (typeof rows)[number] => [
     `a standby has changed a schema entry that has run: ${reason}`,

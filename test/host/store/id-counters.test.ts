@@ -87,6 +87,15 @@ describe("an autoincrement key", () => {
   it("is refused while an older host could take over", () => {
     expect(thrownBy(() => new Replicas([TABLE])).message).toContain("hotspare upgrade finish");
   });
+
+  it("waits for the end of the upgrade if its entry is marked as the refusal says", () => {
+    const [, version] = /records: (\d+)/.exec(thrownBy(() => new Replicas([TABLE])).message) ?? [];
+    const entries = [{ ...TABLE, records: Number(version) }];
+    using replicas = new Replicas(entries);
+    replicas.publish({ kind: "format", header: replicas.header(0), format: { writeVersion: 2 } });
+    replicas.migrate(entries);
+    expect(insert(replicas)).toBe(1);
+  });
 });
 
 describe("the id of an inserted row", () => {

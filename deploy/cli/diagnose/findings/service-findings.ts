@@ -271,6 +271,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   },
   { unfit: /it ran as number/, mend: RESTORE_ENTRY },
   {
+    unfit: /Give the entry records: /,
+    mend: "do that in the application of each host that has the entry, and restart these one after the other. They then serve without it and the entries after it. When all hosts have the new program and application, run hotspare upgrade finish, which runs these entries",
+  },
+  {
     unfit: ENTRY_FAILED,
     mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet. If the entry is right, correct the rows instead; the host then tries again by itself",
     shared:
