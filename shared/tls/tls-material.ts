@@ -67,9 +67,14 @@ async function checkMaterial({ section, cert, key, ca }: TlsMaterial, files: Tls
   });
   if (files.ca !== null && ca !== null) await unusable(section, "ca", files.ca, () => certificatesIn(ca));
   // Finds what OpenSSL rejects, such as a key that is too small.
-  await unusable(section, "cert", files.cert, () =>
-    createSecureContext({ cert, key, minVersion: MIN_TLS_VERSION, ...(ca === null ? {} : { ca }) }),
-  );
+  await unusable(section, "cert", files.cert, () => {
+    try {
+      createSecureContext({ cert, key, minVersion: MIN_TLS_VERSION, ...(ca === null ? {} : { ca }) });
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code?.startsWith("ERR_OSSL_PEM_") !== true) throw error;
+      throw new Unfinished(`a certificate of its chain is incomplete (${reasonOf(error)})`, { cause: error });
+    }
+  });
 }
 
 function privateKey(pem: string): KeyObject {

@@ -54,6 +54,18 @@ describe("files that cannot be used are named with their key:", () => {
 
 const damaged = (): string => readFileSync(good.cert, "utf8").replace(/\n[A-Za-z0-9+/]{20}/, "\n");
 
+test.each(["cert", "key", "ca"] as const)("a %s that is written in part is never a final error", async (part) => {
+  const whole = readFileSync(good[part], "utf8") + (part === "key" ? "" : readFileSync(theirs.ca, "utf8"));
+  const final: number[] = [];
+  for (let length = 0; length < whole.length; length += 41)
+    // After a crash the blocks that were not written read as zeros.
+    for (const rest of ["", "\0".repeat(whole.length - length)])
+      await readTlsMaterial("data", { ...good, [part]: file("part.pem", whole.slice(0, length) + rest) }).catch(
+        (error: unknown) => void ((isHotspareError(error) && error.retry) || final.push(length)),
+      );
+  expect(final).toEqual([]);
+});
+
 test("unchanged TLS files are not read again", async () => {
   const first = await readTlsMaterial("data", good);
   expect(await readTlsMaterial("data", good, first)).toBe(first);
