@@ -86,9 +86,9 @@ export class UpReport {
   /** Returns the command that starts this program: npm finds the right Node.js in a checkout, npx an installed package. */
   #selfText(): string {
     const main = this.#context.program.at(-1) ?? "";
-    if (!main.endsWith(".ts")) return "npx hotspare";
-    const byNpm = this.#context.env["npm_lifecycle_event"] !== undefined;
-    return byNpm ? "npm run -s hotspare --" : `node ${quote(placeOf(main))}`;
+    // In a checkout npx would first build the package again, without a word.
+    if (this.#context.env["npm_package_name"] === "hotspare") return "npm run -s hotspare --";
+    return main.endsWith(".ts") ? `node ${quote(placeOf(main))}` : "npx hotspare";
   }
 
   #say(json: Readonly<Record<string, unknown>>, text: string): void {
