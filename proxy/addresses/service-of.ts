@@ -62,8 +62,8 @@ export function serviceOf(
   const isRefused = isShutOut(state.own, tls);
   // Some clients ignore certificates, so it matters only while another proxy has a better one.
   const isWorse =
-    showsExpired(state.own) &&
-    peers.some(({ isSilent, content }) => !isSilent && content !== null && !showsExpired(content));
+    hasExpired(state.own, "public") &&
+    peers.some(({ isSilent, content }) => !isSilent && content !== null && !hasExpired(content, "public"));
   const trusted = [...routed].filter((host) => (state.hosts.get(host)?.rejectedMs ?? null) === null).length;
   const isFit = !isStranded && !isRefused && !isWorse;
   // A pool that no proxy can serve must not hide which of them serve the others.
@@ -142,15 +142,6 @@ function isLostToAll({ pool }: PoolView, peers: readonly PeerProxy[], waitedMs: 
 const worksElsewhere = ({ incident, standbyVotes }: PoolView): boolean =>
   incident !== null &&
   standbyVotes.some(({ aliveMs }) => aliveMs !== undefined && aliveMs > incident.troubleMs + NOTICED_MS);
-
-const EXPIRED = /^(?:tls\.\w+\.cert, )*tls\.public\.cert[,:].*the certificate of .* expired on /;
-
-/** A proxy whose clock is wrong may only believe so. */
-const showsExpired = ({
-  certificates = [],
-  quarantined,
-}: Partial<Pick<ProxyState["own"], "certificates" | "quarantined">>): boolean =>
-  !quarantined && certificates.some(({ reason }) => EXPIRED.test(reason));
 
 function writerOf(health: HostHealth | undefined): Writer | null {
   if (health === undefined) return null;

@@ -52,11 +52,19 @@ export const EXPIRED = "its certificate of tls.data has expired, so proxies get 
 export const SHUT_OUT = "has expired, so hosts refuse its new connections";
 /** Follows the names of a proxy and a host whose handshake has failed. */
 export const MISTRUST = "get no new connection, because one rejects the certificate of tls.data of the other";
-const EXPIRED_CONCERN = /^(?:tls\.\w+\.cert, )*tls\.data\.cert[,:].*the certificate of .* expired on /;
+/** Has the keys of the configuration. Other concerns quote these words, such as that of new files which a node refuses. */
+const EXPIRED_CONCERN = /^([\w., ]+): the certificate of .* expired on /;
 
-/** Returns whether the node's certificate of `tls.data` has expired. A node that distrusts its clock cannot tell. */
-export const hasExpired = (report: Partial<Pick<HostReport, "certificates" | "quarantined">>): boolean =>
-  !isQuarantined(report) && (report.certificates ?? []).some(({ reason }) => EXPIRED_CONCERN.test(reason));
+/** Returns whether the certificate that the node shows has expired. A node that distrusts its clock cannot tell. */
+export const hasExpired = (
+  report: Partial<Pick<HostReport, "certificates" | "quarantined">>,
+  section: "data" | "public" = "data",
+): boolean =>
+  !isQuarantined(report) &&
+  (report.certificates ?? []).some(
+    ({ reason, isRejected }) =>
+      isRejected && EXPIRED_CONCERN.exec(reason)?.[1]?.includes(`tls.${section}.cert`) === true,
+  );
 
 /** Returns whether the host has the pool in its configuration, and will take part in it in a moment. */
 export const isOpening = ({ opening = [] }: Pick<HostReport, "opening">, pool: string): boolean =>

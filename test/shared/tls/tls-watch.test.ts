@@ -7,6 +7,8 @@ import { silentLog, type Log } from "../../../shared/log.ts";
 import { certificatesIn, readTlsMaterial } from "../../../shared/tls/tls-material.ts";
 import { TlsIdentity } from "../../../shared/tls/tls-identity.ts";
 import { watchTls } from "../../../shared/tls/tls-watch.ts";
+import { reportedConcerns } from "../../../shared/tls/reported-concerns.ts";
+import { hasExpired } from "../../../shared/wire/eligibility.ts";
 import { Authority } from "../../certificates.ts";
 import { quickClock } from "../../quick-clock.ts";
 import { until } from "../../until.ts";
@@ -81,6 +83,17 @@ test("unusable TLS files are reported once with the reason, and the old ones sta
   copy(second);
   await until(() => subject() === "CN=second");
   expect(events().at(-1)).toBe("tls-reloaded");
+});
+
+test("a node that refuses expired files does not count as expired, until its own certificate is", async () => {
+  const report = () => ({ certificates: reportedConcerns(new Map([["data", identity]])) });
+  aheadMs = 10 * DAY_MS;
+  copy(ours.issue("expired", { days: 5 }));
+  await until(() => identity.concerns.length > 0);
+  expect(hasExpired(report())).toBe(false);
+  aheadMs = 40 * DAY_MS;
+  await until(() => hasExpired(report()));
+  expect(hasExpired(report(), "public")).toBe(false);
 });
 
 test("an expired certificate does not replace a valid one, and the next good one does", async () => {
