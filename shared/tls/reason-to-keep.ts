@@ -8,7 +8,7 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { certificatesIn, type TlsMaterial } from "./tls-material.ts";
-import { isBetweenNodes, lacksUsage, purposeConcerns, signerConcerns, timeConcerns } from "./tls-concerns.ts";
+import { isBetweenNodes, lacksUsage, timeConcerns, tlsConcerns } from "./tls-concerns.ts";
 
 /**
  * Returns why others would reject the certificate in `found`, if that of `used` serves better; otherwise `null`.
@@ -53,9 +53,7 @@ function lostUsages({ section, ca }: TlsMaterial, current: X509Certificate, next
 }
 
 function rejections(material: TlsMaterial, nowMs: number): readonly string[] {
-  const key = `tls.${material.section}.cert`;
-  const concerns = certificatesIn(material.cert).flatMap((one) => timeConcerns(key, one, nowMs));
-  return [...concerns, ...signerConcerns(material), ...purposeConcerns(material)]
-    .filter(({ isRejected }) => isRejected)
+  return tlsConcerns(material, nowMs)
+    .filter(({ reason, isRejected }) => isRejected && reason.startsWith(`tls.${material.section}.cert`))
     .map(({ reason }) => reason);
 }

@@ -4,6 +4,7 @@
  */
 import type { X509Certificate } from "node:crypto";
 import { renewalTimeMs } from "./renewal-time.ts";
+import { hasSigned, spareCertificates } from "./spare-certificates.ts";
 import { certificatesIn, type TlsMaterial } from "./tls-material.ts";
 
 export interface TlsConcern {
@@ -17,19 +18,27 @@ export interface TlsConcern {
 export function tlsConcerns({ section, cert, ca }: TlsMaterial, nowMs: number): readonly TlsConcern[] {
   const chain = certificatesIn(cert);
   const authorities = ca === null ? [] : certificatesIn(ca);
+  const spare = spareCertificates(chain, authorities, nowMs);
+  const judge = (key: string, one: X509Certificate): readonly TlsConcern[] =>
+    spare.has(one) ? [{ reason: `${nameOf(key, one)} ${SPARE}`, isRejected: false }] : timeConcerns(key, one, nowMs);
   return [
-    ...chain.flatMap((one) => timeConcerns(`tls.${section}.cert`, one, nowMs)),
-    ...authorities.flatMap((one) => timeConcerns(`tls.${section}.ca`, one, nowMs)),
+    ...chain.flatMap((one) => judge(`tls.${section}.cert`, one)),
+    ...authorities.flatMap((one) => judge(`tls.${section}.ca`, one)),
     ...signerConcerns({ section, cert, ca }),
     ...purposeConcerns({ section, cert, ca }),
   ];
 }
 
+const SPARE = "is out of date, and this machine's own certificate does not need it";
+
+const nameOf = (key: string, { subject }: X509Certificate): string =>
+  `${key}: the certificate of ${subject.replaceAll("\n", ", ")}`;
+
 type Lifetime = Pick<X509Certificate, "validFromDate" | "validToDate">;
 
 /** @param key of the configuration, for the sentence. */
 export const timeConcerns = (key: string, certificate: X509Certificate, nowMs: number): readonly TlsConcern[] =>
-  lifetimeConcerns(`${key}: the certificate of ${certificate.subject.replaceAll("\n", ", ")}`, certificate, nowMs);
+  lifetimeConcerns(nameOf(key, certificate), certificate, nowMs);
 
 /** @param name of the certificate, with which the sentences begin. */
 export function lifetimeConcerns(name: string, certificate: Lifetime, nowMs: number): readonly TlsConcern[] {
@@ -53,7 +62,7 @@ export function signerConcerns({
   const [own, ...between] = certificatesIn(cert);
   if (own === undefined || ca === null || !isBetweenNodes(section)) return [];
   const authorities = certificatesIn(ca);
-  const signed = [...between, ...authorities].some((one) => own.checkIssued(one) && own.verify(one.publicKey));
+  const signed = [...between, ...authorities].some((one) => hasSigned(one, own));
   return signed ? [] : [rejected(`tls.${section}.cert is not signed by tls.${section}.ca: other nodes will reject it`)];
 }
 
@@ -66,11 +75,7 @@ export function lacksUsage(certificate: X509Certificate, usage: keyof typeof USA
 }
 
 /** Every node also connects to others. The usual profile of a web server does not allow that. */
-export function purposeConcerns({
-  section,
-  cert,
-  ca,
-}: Pick<TlsMaterial, "section" | "cert" | "ca">): readonly TlsConcern[] {
+function purposeConcerns({ section, cert, ca }: Pick<TlsMaterial, "section" | "cert" | "ca">): readonly TlsConcern[] {
   const [own] = certificatesIn(cert);
   if (section !== "control" || ca === null || own === undefined || !lacksUsage(own, "clientAuth")) return [];
   return [
@@ -81,7 +86,9 @@ export function purposeConcerns({
 }
 
 /** Returns what to do if the concern is about the time of a CA; `null`: it is about another certificate. */
-export const authorityCure = (reason: string): string | null =>
-  /^tls\.\w+\.ca(?:, tls\.\w+\.ca)*: the certificate of .* expire/s.test(reason)
+export function authorityCure(reason: string): string | null {
+  if (reason.endsWith(SPARE)) return "remove that certificate from the file: nodes apply the files within seconds";
+  return /^tls\.\w+\.ca(?:, tls\.\w+\.ca)*: the certificate of .* expire/s.test(reason)
     ? "renew the CA, and put it in the place of the old one into the ca file of every machine. If it has a new key, see docs/tls.md, To change the CA"
     : null;
+}
