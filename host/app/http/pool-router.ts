@@ -31,6 +31,9 @@ const LIMITS = {
 
 export const { headersTimeout: HEAD_TIMEOUT_MS, maxHeaderSize: MAX_HEAD_BYTES } = LIMITS;
 
+/** At most so many parts of the host listen for the end of a response. Node.js must not report them as a leak of the application. */
+const OWN_LISTENERS = 6;
+
 /** Pools of the same host that other threads serve. */
 export interface OtherThreads {
   /** Whether there are any. */
@@ -122,6 +125,7 @@ export class PoolRouter {
 
   #route(request: IncomingMessage, response: ServerResponse): void {
     if (this.#closing) response.setHeader("connection", "close");
+    if (response.getMaxListeners() > 0) response.setMaxListeners(response.getMaxListeners() + OWN_LISTENERS);
     this.#transferTimeout.begin(response);
     response.once("close", () => {
       this.#transferTimeout.end(response);

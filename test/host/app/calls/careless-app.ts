@@ -5,6 +5,7 @@ import { createReadStream } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
+import { pipeline } from "node:stream/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
@@ -256,6 +257,10 @@ export default (async (app, { pool }) => {
       db.prepare(INSERT).run("conflict");
       void reply.code(409).send(db.prepare("select last_insert_rowid() > 0 as isKnown").get());
     });
+  });
+  app.post("/pipeline", async (_request, reply) => {
+    reply.hijack();
+    await pipeline(Readable.from(["a", "b"]), reply.raw);
   });
   app.post("/hijacked", async (request, reply) => {
     reply.hijack();

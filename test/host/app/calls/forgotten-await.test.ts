@@ -101,6 +101,11 @@ it.each([
   expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
 });
 
+it("Node.js reports no leak of listeners for a correct pipeline into the response", async () => {
+  expect([await post("/pipeline"), await post("/right-results")]).toEqual(["200", "200"]);
+  expect(errors.filter((line) => line.includes("MaxListeners"))).toEqual([]);
+});
+
 it("the log names each route that calls a shared helper without `await`, once", async () => {
   for (const path of ["/first-guest", "/first-guest", "/second-guest"]) expect(await post(path)).toBe("200");
   await until(() => logged.length >= 2);
