@@ -25,14 +25,27 @@ export function missedInWrite(place: string, value: unknown): MissedValue | null
   const taken = fields.find(isOfValue);
   if (taken !== undefined) return { place, reason: inValue(taken) };
   if (name === undefined) return null;
-  for (const { text, place: here } of scopeOf(name, lines)) {
+  const scope = scopeOf(name, lines);
+  const isUnderstood = scope.some(({ text }) => new RegExp(String.raw`\b${name}\??\.value\b`).test(text));
+  for (const { text, place: here } of scope) {
     const field = new RegExp(String.raw`(?<![\w.])${name}\??\.(\w+)`).exec(text)?.[1];
     if (field !== undefined && isOfValue(field)) return { place: here, reason: inValue(field) };
     if (new RegExp(String.raw`\bif ?\(!?${name}\)`).test(text))
       return { place: here, reason: `it is an object, also if the row is missing. ${TAKE_VALUE}` };
+    if (!isUnderstood && usesAsValue(name, text))
+      return { place: here, reason: `it is an object, whatever your function returns. ${TAKE_VALUE}` };
   }
   return null;
 }
+
+/** Whether the line compares or tests the variable, or puts it into a text. SQL may have a column of that name. */
+const usesAsValue = (name: string, text: string): boolean =>
+  [
+    String.raw`(?<![\w.])${name} ?(?:[!=]==|\?\?)`,
+    String.raw`\bif ?\(!?${name} ?(?:[<>]|[!=]=|&&|\|\|)`,
+    String.raw`(?:\breturn|[=(:]) ?!?${name} \? `,
+    String.raw`\$\{${name}\}`,
+  ].some((use) => new RegExp(use).test(text));
 
 export function missedInRead(place: string, result: unknown): MissedValue | null {
   if (!takenAt(place).fields.includes("value") || "value" in (Object(result) as object)) return null;
@@ -81,6 +94,8 @@ function takenAt(place: string) {
 /** Ends where another function may have a variable of that name. */
 function scopeOf(name: string, lines: readonly Line[]): readonly Line[] {
   const declared = new RegExp(String.raw`\b(?:const|let) \[*${name}\b|\b${name}\b[^=.]*=>`);
-  const end = lines.findIndex(({ text }, at) => at > 0 && declared.test(text));
+  const depth = lines[0]?.text.search(/\S/) ?? 0;
+  const hasLeft = (text: string): boolean => /^\s*\}/.test(text) && text.search(/\S/) < depth;
+  const end = lines.findIndex(({ text }, at) => at > 0 && (declared.test(text) || hasLeft(text)));
   return end === -1 ? lines : lines.slice(0, end);
 }

@@ -1,0 +1,36 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { missedInWrite } from "../../../../host/app/calls/missed-value.ts";
+import { temporaryFolder } from "../../../shared/config/example-config.ts";
+
+const folder = temporaryFolder();
+let files = 0;
+
+/** Returns the line that the host names, counted from the write; `null`: none. */
+function namedLine(...lines: readonly string[]): number | null {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  const write =
+    '  const id = await pool.write(request, (db) => db.prepare("delete from t where id > ? or id != 3").run(1));';
+  writeFileSync(file, [write, ...lines].join("\n"));
+  const missed = missedInWrite(`${file}:1:20`, 7);
+  return missed && Number(missed.place.split(":").at(-1));
+}
+
+it.each([
+  "  if (id === 0) return reply.code(409).send();",
+  "  if (id > 0) return 'booked';",
+  "  if (id == null) return reply.code(404).send();",
+  "  return id ? 'booked' : 'sold out';",
+  "  return id ?? reply.code(404).send();",
+  "  return reply.redirect(`/items/${id}`);",
+])("the result of a write is taken for its value in %s", (line) => expect(namedLine(line)).toBe(2));
+
+it.each([
+  ["its value", ["  return id ? id.value : null;"]],
+  ["a field of that name", ["  return request.params.id ?? id.lsn;"]],
+  [
+    "a variable of the next route",
+    ["});", "app.get('/', (request) => {", "  const { id } = request.params;", "  return `${id}`;"],
+  ],
+])("the host names no line that uses %s", (_, lines) => expect(namedLine(...lines)).toBeNull());
