@@ -165,7 +165,14 @@ export class WorkerClient implements WorkerPool {
     if (found === 0 || found > MAX_QUERIES)
       throw misuse(`it has ${found} statements; accepted are 1 to ${MAX_QUERIES}`);
     this.check(call.queries);
-    return await this.#turns.run(() => this.#requests.send<Value>(call));
+    // An error of the host is made anew in this process, where its stack has no line of the application.
+    const trace = new Error("call");
+    try {
+      return await this.#turns.run(() => this.#requests.send<Value>(call));
+    } catch (error) {
+      if (error instanceof Error) error.stack = trace.stack?.replace(/^.*/, () => String(error)) ?? String(error);
+      throw error;
+    }
   }
 
   #lookForMisreading(sql: string, place: string | null, lists: readonly Row[][]): void {

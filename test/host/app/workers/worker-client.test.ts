@@ -3,6 +3,7 @@ import { expect, it, vi } from "vitest";
 import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
+import { nearestPlace } from "../../../../shared/runtime/application-place.ts";
 
 it("a worker cannot write a value that would lose its class on the way to the host", async () => {
   const sent: unknown[] = [];
@@ -51,6 +52,19 @@ it("a worker with jobs learns that its application lacks jobTables", async () =>
   await expect(handleWorkerCall({ read: fail, write: fail }, call, null)).rejects.toThrow(
     "Add jobTables to its schema",
   );
+});
+
+it("the stack of a statement that the host refuses leads to the line of the worker", async () => {
+  const error = { code: "HS_WRITE_DENIED", details: { reason: "no such column: $& price" } } as const;
+  const client: WorkerClient = new WorkerClient(parsePoolId("main"), (message) => {
+    if (message.type === "request") setImmediate(() => client.hear({ type: "failed", id: message.id, error }));
+  });
+  const calls = [client.read("local", "select price from t"), client.write(null, "update t set price = 1")];
+  for (const result of await Promise.allSettled(calls)) {
+    const { stack = "" } = (result as PromiseRejectedResult).reason as Error;
+    expect(stack).toMatch(/^HotspareError: .*no such column: \$& price\n/);
+    expect(nearestPlace({ stack })).toContain(import.meta.filename);
+  }
 });
 
 it("a worker warns of a constant key that is replayed twice, and not of the key of a job that is tried again", async () => {
