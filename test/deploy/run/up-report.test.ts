@@ -12,7 +12,7 @@ test.each([
   const context = {
     ...SILENT,
     env: { npm_lifecycle_event: "start", npm_package_name: project },
-    program: [process.execPath, "/hotspare/dist/deploy/cli/main.js"],
+    program: [process.execPath, "/hotspare/dist/deploy/cli/main.js"] as const,
     print: (text: string) => void said.push(text),
   };
   new UpReport(context, new LiveLine(context), {}).ready(configOf(EXAMPLE), true);
