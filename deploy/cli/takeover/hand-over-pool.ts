@@ -5,7 +5,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
-import type { FenceMessage } from "../../../shared/wire/reports.ts";
+import type { FenceMessage, PoolReport } from "../../../shared/wire/reports.ts";
 import { isOpening, mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { awaitProgram } from "./await-program.ts";
@@ -94,17 +94,32 @@ export async function moveToNext(
     requireTried(snapshot, { pool, to }, successor);
   }
   const beganMs = clock.monotonicMs();
+  const epoch = poolEntryIn(report, pool)?.fence?.epoch ?? 0;
+  let answer: Answer<"handover">;
   try {
-    return { from: host.id, answer: await link.send("handover", node, body, timeoutMs) };
+    answer = await link.send("handover", node, body, timeoutMs);
   } catch (error) {
     if (dryRun || !isHotspareError(error) || error.code !== "HS_HANDOVER_REFUSED") throw error;
-    const { fence, change } = await awaitWork(link, pool, poolEntryIn(report, pool)?.fence?.epoch ?? 0);
+    const { fence, change } = await awaitWork(link, { pool, epoch }, null);
     if (fence === null || fence.owner === host.id || (to !== null && fence.owner !== to))
       throw change === null ? error : new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change });
     const pauseMs = clock.monotonicMs() - beganMs;
     return { from: host.id, answer: { successor: fence.owner, fence, pauseMs, phases: {}, hosts: [] } };
   }
+  // A primary of 0.1.0 takes the fence of its successor for a success, also if that host fails before it serves.
+  if (
+    dryRun ||
+    !ignoresEntries(report.version) ||
+    !isInDoubt(poolEntryAt(await link.snapshot(), answer.successor, pool))
+  )
+    return { from: host.id, answer };
+  const { fence, change } = await awaitWork(link, { pool, epoch }, clock.monotonicMs());
+  if (fence?.owner === answer.successor) return { from: host.id, answer };
+  throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change ?? "" });
 }
+
+const isInDoubt = (entry: PoolReport | null): boolean =>
+  entry !== null && !entry.serving && (entry.takingOver || entry.unfit !== null || entry.schemaProblem !== undefined);
 
 /**
  * A primary of 0.1.0 does not know that a host may fail at its new schema entries, so the command refuses in its place.
@@ -147,10 +162,15 @@ interface WorkEnd {
 /**
  * The old primary waits no longer than `takeover.timeout`, but the move goes on while the next host does something that
  * takes longer, such as a schema entry. If that fails, another host needs a moment to take the pool.
+ * @param knownMs when a host was last known to work on it; `null`: none is.
  */
-async function awaitWork(link: ClusterClient, pool: PoolId, epoch: number): Promise<WorkEnd> {
+async function awaitWork(
+  link: ClusterClient,
+  { pool, epoch }: { readonly pool: PoolId; readonly epoch: number },
+  knownMs: number | null,
+): Promise<WorkEnd> {
   const { clock, config } = link;
-  for (let workedMs: number | null = null; ; await sleep(clock, LOOK_MS)) {
+  for (let workedMs = knownMs; ; await sleep(clock, LOOK_MS)) {
     const snapshot = await link.snapshot();
     const serving = findServing(snapshot, pool);
     const newest = (serving && poolEntryIn(serving.report, pool)?.fence) ?? null;

@@ -123,6 +123,16 @@ test("switchover names a schema entry that fails after the old primary has given
   expect(err).toContain("host-a serves it now");
 });
 
+test("switchover does not believe a primary of 0.1.0 that reports success for a host whose entry fails", async () => {
+  const schemaProblem = "Cannot apply the schema entry uniq: UNIQUE constraint failed: w.g";
+  nodes.handedOver = () => {
+    nodes.serve("host-a", 3);
+    nodes.follow("host-b", { schemaProblem });
+  };
+  const { code, err } = await switchover("--to", "host-b");
+  expect([code, err]).toEqual([69, expect.stringContaining(`host-b: ${schemaProblem}. host-a serves it now`)]);
+});
+
 test("switchover waits for a host that has just started", async () => {
   const known = nodes.reports.get("host-b");
   nodes.reports.set("host-b", { ...known!, pools: [], opening: ["main"] });
