@@ -26,7 +26,7 @@ import { dialPath } from "../shared/net/sockets.ts";
 import { systemClock } from "../shared/system-clock.ts";
 import { IssuedIdentity } from "../shared/tls/issued-identity.ts";
 import { Networks } from "../shared/tls/networks.ts";
-import { reportedConcerns } from "../shared/tls/reported-concerns.ts";
+import { lossAtStart, reportedConcerns } from "../shared/tls/reported-concerns.ts";
 import { tlsMetrics } from "../shared/tls/tls-metrics.ts";
 import { watchNetworks } from "../shared/tls/tls-watch.ts";
 import { warnOfOpenListeners } from "../shared/tls/open-listeners.ts";
@@ -186,7 +186,7 @@ export async function runProxy(
   const successor = new Successor({
     clock: systemClock,
     log,
-    obstacle: () => obstacleOf(process, process.env, own?.workers),
+    obstacle: () => obstacleOf(process, process.env, own?.workers) ?? lossAtStart(networks.identities),
     listeners: async () => {
       const lent = await proxy.lend();
       const ofWorkers = [...Map.groupBy(lent, ({ name }) => name)].map(

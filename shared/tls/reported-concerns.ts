@@ -21,6 +21,12 @@ export function reportedConcerns(
   });
 }
 
+/** Returns why a new process would lose a certificate that works; `null`: it would not. It has nothing to keep, and takes the files. */
+export function lossAtStart(identities: ReadonlyMap<TlsSection, Pick<TlsIdentity, "refusal">>): string | null {
+  const [refusal] = [...identities.values()].flatMap((identity) => identity.refusal ?? []);
+  return refusal === undefined ? null : `a new process would use files that this one has refused: ${refusal}`;
+}
+
 /** Words by which findings know the concern of `rejectedHandshake`. */
 export const NO_NEW_CONNECTIONS = "get no new connection to";
 

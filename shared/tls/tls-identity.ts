@@ -10,6 +10,8 @@ import { MIN_TLS_VERSION, type TlsMaterial } from "./tls-material.ts";
 export class TlsIdentity {
   /** What is wrong with the certificate, or will be soon, as of the last look of `tls-watch.ts`. */
   concerns: readonly TlsConcern[] = [];
+  /** Why others would reject the certificate in the files, in whose place the node keeps its own; `null`: they would not. */
+  refusal: string | null = null;
   #material: TlsMaterial;
   /** Made for the first connection: the listener of a proxy may never need it. */
   #client: SecureContext | null = null;

@@ -102,6 +102,7 @@ class TlsWatch {
         "cannot use the new certificate files: the node keeps the old ones",
       );
     this.#problem = reason;
+    identity.refusal = content === null ? null : reason;
     this.#tellConcerns();
   }
 
