@@ -90,7 +90,7 @@ export class JobCalls {
   note<Value>(callee: (...args: never[]) => unknown, run: () => Promise<Value>): Promise<Value> {
     const trace = traceCall(callee);
     const promise = run();
-    promise.catch((error: unknown) => this.#traces.set(error, trace));
+    promise.catch((error: unknown) => this.#blame(error, trace));
     return promise;
   }
 
@@ -113,11 +113,16 @@ export class JobCalls {
     return place ?? (error instanceof Error ? nearestPlace(error.cause) : null);
   }
 
+  /** A second `complete` fails with the error of the first, whose line must stay. */
+  #blame(error: unknown, trace: CallTrace): void {
+    if (!this.#traces.has(error)) this.#traces.set(error, trace);
+  }
+
   async #traced<Value>(trace: CallTrace, promise: Promise<Value>): Promise<Value> {
     try {
       return await promise;
     } catch (error) {
-      this.#traces.set(error, trace);
+      this.#blame(error, trace);
       throw error;
     }
   }

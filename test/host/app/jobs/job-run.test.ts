@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import type { WorkerPool } from "../../../../host/app/app-worker.ts";
@@ -57,6 +58,25 @@ test("a job that calls complete inside a step is done, and does not fail", async
     return end !== undefined;
   });
   expect([end, kept.all("select state from jobs")]).toEqual(["done", [{ state: "done" }]]);
+});
+
+test("the error of a first complete keeps its line, although the job calls complete again", async () => {
+  const { kept, run } = attempt(() => undefined);
+  let end: unknown;
+  const work = async ({ complete }: RunningJob): Promise<void> => {
+    try {
+      await complete("delete from absent");
+    } catch {
+      await complete();
+    }
+  };
+  run.perform({ run: work }).catch((error: unknown) => (end = error));
+  await until(async () => {
+    await kept.clock.pass(10);
+    return end !== undefined;
+  });
+  const line = Number(/:(\d+):\d+$/.exec(run.calls.placeOf(end) ?? "")?.[1]);
+  expect(readFileSync(import.meta.filename, "utf8").split("\n")[line - 1]).toContain("delete from absent");
 });
 
 test("a step without its name says so, and blames no SQL", async () => {
