@@ -140,7 +140,7 @@ function beginAnew(connection: SqliteConnection, view: SchemaView): void {
 }
 
 const RENAME =
-  "Hotspare needs that name. Rename yours in an entry before this one, as with `alter table … rename to …`";
+  "Hotspare needs that name. Rename yours in an entry before this one, as with `alter table … rename to …`. If you import a file, add that entry and this one only after the import";
 
 function judged(
   { connection, view, id, writeVersion, known }: Entry,
