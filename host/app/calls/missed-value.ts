@@ -13,7 +13,8 @@ export interface MissedValue {
 const MAX_LINES = 30;
 const OF_RESULT: ReadonlySet<string> = new Set(["value", "lsn", "replayed"]);
 const TAKE_VALUE = "Write const { value } = await pool.write(…)";
-const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\}|\[(\w+)\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
+const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
+const COMMENT = /^\s*\/?\*.*|(?:^|\s)\/\/.*/;
 const IN_LISTS =
   "in a worker or job pool.read returns one list of rows for each statement. Write const [rows] = await pool.read(…), or const [[row]] for the first row";
 
@@ -54,9 +55,9 @@ export function missedInRead(place: string, result: unknown): MissedValue | null
 
 /** For the read of a worker. @param lists the rows of each statement. */
 export function missedInLists(place: string, lists: readonly (readonly object[])[]): MissedValue | null {
-  const { lines, name, first, fields } = takenAt(place);
+  const { lines, name, first, fields, fieldsOfFirst } = takenAt(place);
   const isColumn = (field = ""): boolean => !(field in []) && Object.hasOwn(lists[0]?.[0] ?? {}, field);
-  if (fields.some(isColumn)) return { place, reason: IN_LISTS };
+  if ([...fields, ...fieldsOfFirst].some(isColumn)) return { place, reason: IN_LISTS };
   const variable = name ?? first;
   if (variable === undefined) return null;
   const [call = ""] = lines
@@ -69,8 +70,18 @@ export function missedInLists(place: string, lists: readonly (readonly object[])
   const asRows = new RegExp(
     String.raw`(?<![\w.])${variable}\.(?:length|map|filter|find|some|forEach)\b|\bof ${variable}\)`,
   );
-  const found = scopeOf(variable, lines).find(
-    ({ text }) => [...text.matchAll(asRow)].some(([, field]) => isColumn(field)) || (isOneList && asRows.test(text)),
+  const scope = scopeOf(variable, lines);
+  // A list is never false. TypeScript may demand such a test of it, but then the name or a later use shows the list.
+  const isTakenForRow =
+    first !== undefined &&
+    !/s$|list|result/i.test(first) &&
+    !scope.some(({ text }) => asRows.test(text) || text.includes(`${first}[`));
+  const tested = new RegExp(String.raw`\bif ?\(!?${variable}\)`);
+  const found = scope.find(
+    ({ text }) =>
+      [...text.matchAll(asRow)].some(([, field]) => isColumn(field)) ||
+      (isOneList && asRows.test(text)) ||
+      (isTakenForRow && tested.test(text)),
   );
   return found === undefined ? null : { place: found.place, reason: IN_LISTS };
 }
@@ -86,10 +97,15 @@ function takenAt(place: string) {
   const lines = sourceAt(place)
     .split("\n", line + MAX_LINES)
     .slice(line - 1)
-    .map((text, at): Line => ({ text, place: place.replace(/(?::\d+)+$/, `:${line + at}`) }));
-  const [, name, list = "", first] = TAKEN.exec(lines[0]?.text ?? "") ?? [];
-  return { lines, name, first, fields: list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "") };
+    .map((text, at): Line => ({
+      text: text.replace(COMMENT, ""),
+      place: place.replace(/(?::\d+)+$/, `:${line + at}`),
+    }));
+  const [, name, list = "", first, listOfFirst = ""] = TAKEN.exec(lines[0]?.text ?? "") ?? [];
+  return { lines, name, first, fields: namesIn(list), fieldsOfFirst: namesIn(listOfFirst) };
 }
+
+const namesIn = (list: string): readonly string[] => list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "");
 
 /** Ends where another function may have a variable of that name. */
 function scopeOf(name: string, lines: readonly Line[]): readonly Line[] {

@@ -25,6 +25,7 @@ import type { WorkerNotice } from "./worker-notices.ts";
 const MAX_CALLS = 64;
 /** So often the line of a statement that lacks values is looked for, which takes some time. */
 const MAX_LOOKS = 1000;
+const LOOKS_PER_READ = 50;
 const MAX_LETTERS = 200;
 /** Taken for a key, such a statement would never run. */
 const CHANGES_ROWS =
@@ -42,8 +43,9 @@ export class WorkerClient implements WorkerPool {
   readonly #told = new Set<string>();
   /** Statements that lack values, and were checked before they were sent. */
   readonly #early = new Set<string>();
-  /** First statements of reads whose code was examined. */
-  readonly #reads = new Set<string>();
+  /** How often the code around a read was examined, by its first statement. Several places may have the same one. */
+  readonly #reads = new Map<string, number>();
+  readonly #misread = new Set<string>();
   #emptyLooks = 0;
   #looks = 0;
   readonly #warn: (notice: WorkerNotice) => void;
@@ -78,7 +80,7 @@ export class WorkerClient implements WorkerPool {
       throw misuse('the first argument must be "local" or "linearizable", as in pool.read("local", sql)');
     const [query] = queries;
     const sql = typeof query === "string" ? query : query?.[0];
-    const isNew = sql !== undefined && this.#reads.size < MAX_LOOKS && !this.#reads.has(sql);
+    const isNew = sql !== undefined && this.#reads.size < MAX_LOOKS && (this.#reads.get(sql) ?? 0) < LOOKS_PER_READ;
     const trace = isNew ? withLongStacks(() => new Error("read")) : null;
     const lists = await this.#call<Row[][]>({ type: "read", consistency, queries });
     if (isNew) this.#lookForMisreading(sql, nearestPlace(trace), lists);
@@ -176,13 +178,14 @@ export class WorkerClient implements WorkerPool {
   }
 
   #lookForMisreading(sql: string, place: string | null, lists: readonly Row[][]): void {
-    if (this.#reads.has(sql)) return;
     const missed = place === null ? null : missedInLists(place, lists);
     // Only a row tells the names of the columns, so an empty result is examined again.
     const isOpen = place !== null && missed === null && lists[0]?.length === 0 && this.#emptyLooks < MAX_LOOKS;
     if (isOpen) this.#emptyLooks += 1;
-    else this.#reads.add(sql);
-    if (missed !== null) this.#warn({ type: "misread", ...missed });
+    else this.#reads.set(sql, (this.#reads.get(sql) ?? 0) + 1);
+    if (missed === null || this.#misread.has(missed.place)) return;
+    this.#misread.add(missed.place);
+    this.#warn({ type: "misread", ...missed });
   }
 
   /** Finds values that are missing, or were objects. It only warns, because programs may rely on both. */

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { missedInWrite } from "../../../../host/app/calls/missed-value.ts";
+import { missedInRead, missedInWrite } from "../../../../host/app/calls/missed-value.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();
@@ -27,6 +27,7 @@ it.each([
 ])("the result of a write is taken for its value in %s", (line) => expect(namedLine(line)).toBe(2));
 
 it.each([
+  ["it in a comment", ["  // was: if (id) return;", "  return; // if (!id)", "  /* if (id) */"]],
   ["its value", ["  return id ? id.value : null;"]],
   ["a field of that name", ["  return request.params.id ?? id.lsn;"]],
   [
@@ -34,3 +35,9 @@ it.each([
     ["});", "app.get('/', (request) => {", "  const { id } = request.params;", "  return `${id}`;"],
   ],
 ])("the host names no line that uses %s", (_, lines) => expect(namedLine(...lines)).toBeNull());
+
+it("a route may take a column named value from the first row of a read", () => {
+  const file = join(folder, "first-row.js");
+  writeFileSync(file, "const [{ value }] = await pool.read(request, all);");
+  expect(missedInRead(`${file}:1:27`, [{ value: 1 }])).toBeNull();
+});

@@ -120,6 +120,21 @@ it("a worker names the line that takes the lists of a read for its rows, or for 
   expect(lines).toEqual(["seen.push(users.length);", "seen.push(user.name);", "seen.push(found[0].name);"]);
 });
 
+it("a worker names each place with that slip, although all have the same statement", async () => {
+  const { pool, lines } = reading([{ name: "a" }]);
+  const seen: unknown[] = [];
+  const [{ name }] = await pool.read("local", "select 1");
+  const [user] = await pool.read("local", "select 1");
+  seen.push(name, user.name);
+  const [row]: unknown[] = await pool.read("local", "select 1");
+  if (row) seen.push(true);
+  expect(lines).toEqual([
+    expect.stringMatching(/^const \[\{ name/),
+    "seen.push(name, user.name);",
+    "if (row) seen.push(true);",
+  ]);
+});
+
 it("a worker finds that slip also if the first read has no row", async () => {
   const { pool, lines } = reading([], [{ name: "a" }]);
   for (let round = 0; round < 2; round += 1) {
@@ -133,6 +148,9 @@ it("a worker does not warn of code that reads the lists as they are", async () =
   const { pool, lines } = reading([{ name: "a", length: 1 }]);
   const [rows] = await pool.read("local", "select 1");
   expect([rows.length, rows[0].name]).toEqual([1, "a"]);
+  const [found]: (Anything | undefined)[] = await pool.read("local", "select 1");
+  if (!found) throw new Error("TypeScript demands this test");
+  expect(found[0].name).toBe("a");
   const lists = await pool.read("local", "select 2");
   expect([lists[0].length, lists[0][0].name, lists.at(0)?.length]).toEqual([1, "a", 1]);
   const statements = ["select 3"];
