@@ -176,7 +176,7 @@ export async function runProxy(
   reloader.start();
   const onLook = (problem: string | null): void => reloader.secretRead(problem);
   const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock: systemClock, log, onLook });
-  const unwatchTls = watchNetworks(networks, own && { admin: own.admin, control: own.gossip });
+  const unwatchTls = watchNetworks(networks, own && { admin: own.admin, control: own.gossip }, proxy.expectPause);
   const status = (): string =>
     proxy
       .status()

@@ -18,7 +18,7 @@ export interface RunningProxy {
   readonly lend: () => Promise<readonly LentListener[]>;
   /** Leaves votes, orders, gossip and the admin listener to another process with the same id. Clients notice nothing. */
   readonly withdraw: () => Promise<void>;
-  /** Tells the other proxies that it is about to apply a new configuration, so that they leave it its addresses. */
+  /** Tells the other proxies that it is about to apply a new configuration or certificate, so that they leave it its addresses. */
   readonly expectPause: () => void;
   /** Tells the other proxies whether a new process starts. */
   readonly setReloading: (isReloading: boolean) => void;

@@ -20,6 +20,8 @@ export interface TlsWatchOptions {
   readonly files: TlsFiles;
   /** Names and IP addresses at which others connect to this node. */
   readonly addresses?: readonly string[];
+  /** Called once for each new content of the files, some time before the node applies it, which keeps its thread busy. */
+  readonly onChangeSeen?: (() => void) | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -37,11 +39,13 @@ type Reached = Partial<Readonly<Record<TlsMaterial["section"], Address>>>;
 export function watchNetworks(
   { identities, options }: Pick<Networks<never>, "identities" | "options">,
   reached: Reached = {},
+  onChangeSeen?: () => void,
 ): () => Promise<void> {
   const { tls, clock, log } = options;
   const stops = [...identities].flatMap(([section, identity]) => {
     const files = filesIn(tls[section]);
-    return files === null ? [] : [watchTls({ identity, files, addresses: namesOf(reached[section]), clock, log })];
+    const addresses = namesOf(reached[section]);
+    return files === null ? [] : [watchTls({ identity, files, addresses, onChangeSeen, clock, log })];
   });
   return async () => {
     await Promise.all(stops.map((stop) => stop()));
@@ -51,15 +55,23 @@ export function watchNetworks(
 const namesOf = (address: Address | undefined): readonly string[] =>
   address === undefined || isWildcard(address) ? [] : [address.host];
 
+const textOf = ({ cert, key, ca }: TlsMaterial): string => [cert, key, ca].join("\n");
+
 /** Returns a function that stops watching. */
 export function watchTls(options: TlsWatchOptions): () => Promise<void> {
-  const { identity, files, clock, log } = options;
+  const { identity, files, onChangeSeen, clock, log } = options;
   const tlsWatch = new TlsWatch(options);
+  let seen = textOf(identity.material);
   const read = new SettledFile({
     paths: [files.cert, files.key, ...(files.ca === null ? [] : [files.ca])],
     unwatched: "cannot watch the certificate files for changes: this node reads them at intervals instead",
-    read: () => readTlsMaterial(identity.material.section, files, identity.material),
-    textOf: ({ cert, key, ca }) => [cert, key, ca].join("\n"),
+    read: async () => {
+      const found = await readTlsMaterial(identity.material.section, files, identity.material);
+      if (textOf(found) !== seen) onChangeSeen?.();
+      seen = textOf(found);
+      return found;
+    },
+    textOf,
     use: (found) => tlsWatch.use(found),
     pollMs: POLL_MS,
     settledMs: SETTLED_MS,

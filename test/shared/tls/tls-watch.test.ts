@@ -22,6 +22,8 @@ let folder: string;
 let used: TlsFiles;
 let identity: TlsIdentity;
 let told: { event: string; reason?: string }[];
+/** The certificate in use each time that the node announced new files. */
+let announced: (string | undefined)[];
 let stop: () => Promise<void>;
 /** How far the node's clock is ahead. */
 let aheadMs: number;
@@ -39,7 +41,8 @@ beforeEach(async () => {
   told = [];
   aheadMs = 0;
   const clock = { ...quickClock, wallMs: () => quickClock.wallMs() + aheadMs };
-  stop = watchTls({ identity, files: used, clock, log });
+  announced = [];
+  stop = watchTls({ identity, files: used, onChangeSeen: () => void announced.push(subject()), clock, log });
 });
 afterEach(async () => {
   await stop();
@@ -57,6 +60,15 @@ test("new TLS files are used, and their users are told", async () => {
   copy(second);
   await until(() => subject() === "CN=second");
   expect([followed, events()]).toEqual([1, ["tls-reloaded"]]);
+});
+
+test("a node announces new TLS files before it applies them, and refused ones only once", async () => {
+  copy(second);
+  await until(() => subject() === "CN=second");
+  expect(announced).toEqual(["CN=first"]);
+  copy(ours.issue("expired", { days: -1 }));
+  await until(() => identity.refusal !== null);
+  expect(announced).toEqual(["CN=first", "CN=second"]);
 });
 
 test("a link that leads to other TLS files counts as a change", async () => {
