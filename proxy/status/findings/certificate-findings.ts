@@ -30,6 +30,9 @@ const isOfTrial = ({ reason }: Concern): boolean => reason.includes(NO_NEW_CONNE
 
 const isByWrongClock = ({ reason, hasOddClock }: Concern): boolean => hasOddClock && reason.includes("expired on");
 
+const shutsClientsOut = ({ reason, hasOddClock }: Concern): boolean =>
+  !hasOddClock && keysIn(reason).includes("tls.public.cert");
+
 /** A clock that is less ahead ends no certificate much before its time. */
 const FAR_AHEAD_MS = 60_000;
 
@@ -64,7 +67,10 @@ export function certificateFindings(
     hosts.some(({ id, health }) => health === "up" && reason.includes(`${NO_NEW_CONNECTIONS} ${id},`));
   const isKnown = all.some((one) => one.isRejected && !isOfTrial(one));
   const rejected = all.filter((one) => one.isRejected && (!isOfTrial(one) || (!isKnown && isHidden(one))));
-  const isCause = rejected.length > 0 && pools.some(({ state }) => state === "waiting");
+  // Pools count as served then, but no client gets through.
+  const up = proxies.filter(({ health }) => health === "up");
+  const isShut = up.length > 0 && up.every(({ id }) => rejected.some((one) => one.id === id && shutsClientsOut(one)));
+  const isCause = isShut || (rejected.length > 0 && pools.some(({ state }) => state === "waiting"));
   const who = rejected.every(({ reason }) => reason.startsWith("tls.public.cert:")) ? "Clients" : "Nodes";
   const now = finding(rejected, `${who} reject a certificate.`, around);
   const soon = finding(expiring, "A certificate needs attention.", around);

@@ -415,6 +415,16 @@ describe("the status page begins with", () => {
     expect(found?.steps).toMatchObject([{ order: expect.stringMatching(order) }]);
   });
 
+  test("an outage if clients reject the certificate files of all proxies, and a warning if one is left", () => {
+    const status = statusOf(followed());
+    const certificates = [{ reason: "tls.public.cert: the certificate of CN=a expired on 2026", isRejected: true }];
+    const all = status.proxies.map((proxy) => ({ ...proxy, health: "up" as const, certificates }));
+    const spare = { ...all[0]!, id: "proxy-9", certificates: [] };
+    const toneWith = (proxies: typeof all) =>
+      findings({ ...status, proxies }).find(({ headline }) => headline === "Clients reject a certificate.")?.tone;
+    expect([toneWith(all), toneWith([...all, spare as never])]).toEqual(["bad", "warn"]);
+  });
+
   test("a certificate that has ended, with the reason why the authority gives no new one", () => {
     const certificates = [
       { reason: "tls.public.acme: no new certificate for shop.test: ca.test cannot be reached", isRejected: false },
