@@ -52,6 +52,8 @@ export interface LogSummary {
   readonly follows?: string;
   /** The reporting host no longer takes part in a pool. */
   readonly isOffline?: true;
+  /** The reporting process cannot take a pool over. */
+  readonly isUnfit?: true;
   /** The node that a proxy has found down, or has heard again. */
   readonly verdict?: string;
   /** Proxies also report it of a planned handover. */
@@ -196,7 +198,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     "not fit to take over": (fields) =>
       text(fields["reason"]).startsWith(NO_DATA_YET)
         ? null
-        : trouble(`${text(fields["node"])}: not fit to take over${because(fields)}`),
+        : { ...trouble(`${text(fields["node"])}: not fit to take over${because(fields)}`), isUnfit: true },
     "the vault has a pool that no configuration has: if its id was changed, change it back": ({ pool }) =>
       trouble(
         `the vault has pool ${text(pool)}, which no configuration has. If you need its data, write that id into the configuration again; if not, run \`hotspare pool forget ${text(pool)}\``,

@@ -90,6 +90,11 @@ export class LocalNode {
     return this.#options.clock.monotonicMs() < this.#renewedUntilMs;
   }
 
+  /** Whether its process still has the former code, and ends so that a new one can start. */
+  get isLeaving(): boolean {
+    return this.#renewedAfterMs !== null;
+  }
+
   get paused(): boolean {
     return this.#paused !== null;
   }

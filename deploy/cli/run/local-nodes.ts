@@ -212,6 +212,8 @@ export class LocalNodes {
     if (news.verdict !== undefined && this.#starting.has(news.verdict)) return;
     // That a host is away while it starts with new code is no trouble.
     if (this.#hosts.some(({ id, isRenewed }) => isRenewed && (id === news.verdict || news.isOfHandover))) return;
+    // The former code lacks the schema entries that the new one has just run.
+    if (news.isUnfit && node.isLeaving) return;
     this.#shown.tell(news, node.id, (text) => this.#options.onSummary({ ...news, text }, node));
   }
 }

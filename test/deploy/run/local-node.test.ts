@@ -56,3 +56,28 @@ test("a prepared process waits, becomes the node at its next start, and does not
   await node.stop(0);
   await until(() => !existsSync(`/proc/${lines[2]?.slice("waits ".length)}`));
 });
+
+test("the last lines of a process with former code are told apart from those of the next one", async () => {
+  const lines: string[] = [];
+  const node: LocalNode = new LocalNode({
+    id: "host-c",
+    kind: "host",
+    config: "hotspare.yaml",
+    log: join(folder, "host-c.log"),
+    program: [
+      process.execPath,
+      "-e",
+      'process.on("SIGTERM", () => { console.log("ends"); process.exit(); }); console.log("runs"); setInterval(() => {}, 1000)',
+    ],
+    env: process.env,
+    clock: still,
+    line: (line) => void lines.push(`${line} ${node.isLeaving}`),
+    ended: () => undefined,
+  });
+  onTestFinished(() => node.stop(0));
+  node.start();
+  await until(() => (node.readLog(), lines.length === 1));
+  node.renew("SIGTERM");
+  await until(() => (node.readLog(), lines.length === 3));
+  expect(lines).toEqual(["runs false", "ends true", "runs false"]);
+});
