@@ -21,7 +21,7 @@ export function reportedConcerns(
   });
 }
 
-/** Returns why a new process would lose a certificate that works; `null`: it would not. It has nothing to keep, and takes the files. */
+/** Returns why a new process, which always uses the files, would lose a working certificate; `null`: it would not. */
 export function lossAtStart(identities: ReadonlyMap<TlsSection, Pick<TlsIdentity, "refusal">>): string | null {
   const [refusal] = [...identities.values()].flatMap((identity) => identity.refusal ?? []);
   return refusal === undefined ? null : `a new process would use files that this one has refused: ${refusal}`;

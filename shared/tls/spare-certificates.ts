@@ -26,7 +26,7 @@ export function spareCertificates(
   return new Set(candidates.filter((one) => isOver(one) && (hasValidPath || !signers.has(one))));
 }
 
-/** Returns those that have signed the certificate, those that have signed these, and so on. */
+/** Returns the certificate with its issuers, their issuers, and so on. */
 function signersOf(certificate: X509Certificate, among: readonly X509Certificate[]): ReadonlySet<X509Certificate> {
   const found = new Set([certificate]);
   for (const signed of found) for (const one of among) if (hasSigned(one, signed)) found.add(one);

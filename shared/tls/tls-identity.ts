@@ -10,7 +10,7 @@ import { MIN_TLS_VERSION, type TlsMaterial } from "./tls-material.ts";
 export class TlsIdentity {
   /** What is wrong with the certificate, or will be soon, as of the last look of `tls-watch.ts`. */
   concerns: readonly TlsConcern[] = [];
-  /** Why others would reject the certificate in the files, in whose place the node keeps its own; `null`: they would not. */
+  /** Why the node refuses the certificate in its files and keeps the old one; `null`: it does not, or cannot read them. */
   refusal: string | null = null;
   #material: TlsMaterial;
   /** Made for the first connection: the listener of a proxy may never need it. */

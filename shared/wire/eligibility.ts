@@ -52,7 +52,7 @@ export const EXPIRED = "its certificate of tls.data has expired, so proxies get 
 export const SHUT_OUT = "has expired, so hosts refuse its new connections";
 /** Follows the names of a proxy and a host whose handshake has failed. */
 export const MISTRUST = "get no new connection, because one rejects the certificate of tls.data of the other";
-/** Has the keys of the configuration. Other concerns quote these words, such as that of new files which a node refuses. */
+/** Captures the configuration keys. It must match from the start, because the concern about refused files quotes these words. */
 const EXPIRED_CONCERN = /^([\w., ]+): the certificate of .* expired on /;
 
 /** Returns whether the certificate that the node shows has expired. A node that distrusts its clock cannot tell. */

@@ -31,7 +31,7 @@ const LIMITS = {
 
 export const { headersTimeout: HEAD_TIMEOUT_MS, maxHeaderSize: MAX_HEAD_BYTES } = LIMITS;
 
-/** At most so many parts of the host listen for the end of a response. Node.js must not report them as a leak of the application. */
+/** The host adds up to this many `close` listeners to a response. They must not count toward the application's limit. */
 const OWN_LISTENERS = 6;
 
 /** Pools of the same host that other threads serve. */

@@ -25,6 +25,7 @@ import type { WorkerNotice } from "./worker-notices.ts";
 const MAX_CALLS = 64;
 /** So often the line of a statement that lacks values is looked for, which takes some time. */
 const MAX_LOOKS = 1000;
+/** The worker examines the calling code for this many reads of each statement. */
 const LOOKS_PER_READ = 50;
 const MAX_LETTERS = 200;
 /** Taken for a key, such a statement would never run. */
@@ -45,6 +46,7 @@ export class WorkerClient implements WorkerPool {
   readonly #early = new Set<string>();
   /** How often the code around a read was examined, by its first statement. Several places may have the same one. */
   readonly #reads = new Map<string, number>();
+  /** Places that a warning has named. */
   readonly #misread = new Set<string>();
   #emptyLooks = 0;
   #looks = 0;
@@ -167,7 +169,7 @@ export class WorkerClient implements WorkerPool {
     if (found === 0 || found > MAX_QUERIES)
       throw misuse(`it has ${found} statements; accepted are 1 to ${MAX_QUERIES}`);
     this.check(call.queries);
-    // An error of the host is made anew in this process, where its stack has no line of the application.
+    // This process rebuilds the host's errors from messages, so their stacks lack the application's line.
     const trace = new Error("call");
     try {
       return await this.#turns.run(() => this.#requests.send<Value>(call));
