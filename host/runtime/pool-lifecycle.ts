@@ -193,7 +193,7 @@ export class PoolLifecycle {
       this.#hasChanged = false;
       const { executor } = this;
       if (executor !== null && (!this.#isWanted || this.#isRelocating)) await this.#end(executor);
-      else if (executor === null && this.#isWanted && this.#state.type === "none") await this.#start();
+      else if (this.#isDue) await this.#options.turns.run(() => this.#start());
       else break;
     }
     if (this.#isWanted || this.executor !== null) return;
@@ -201,20 +201,25 @@ export class PoolLifecycle {
     this.#state = { type: "none" };
   }
 
+  get #isDue(): boolean {
+    return this.#isWanted && !this.#isEnding && this.#state.type === "none";
+  }
+
   async #start(): Promise<void> {
-    await this.#options.turns.run(async () => {
-      if (this.#isEnding || !this.#isWanted) return;
-      // `open` and `begin` log a failure and schedule another attempt.
-      await this.open()
-        .then(() => (this.#isEnding ? undefined : this.begin()))
-        .catch(() => undefined);
-    });
+    if (!this.#isDue) return;
+    // `open` and `begin` log a failure and schedule another attempt.
+    await this.open()
+      .then(() => (this.#isEnding ? undefined : this.begin()))
+      .catch(() => undefined);
   }
 
   async #end(executor: PoolExecutor): Promise<void> {
-    const cause = this.#isRelocating ? "it moves to a thread of its own" : "this host no longer serves the pool";
+    const moves = this.#isRelocating;
+    const cause = moves ? "it moves to a thread of its own" : "this host no longer serves the pool";
     this.#isRelocating = false;
     await this.#closeIn(executor, cause).catch((error: unknown) => this.#fail(error));
+    // All standbys move the pool at once. If it waited for a turn, it would have none until all new pools are open.
+    if (moves) await this.#start();
   }
 
   async #closeIn(executor: PoolExecutor, cause: string): Promise<void> {

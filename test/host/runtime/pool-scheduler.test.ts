@@ -113,6 +113,16 @@ test("the first pool of a host moves from the main thread to its own thread when
   expect([poolsOf(main), ...threads.map(poolsOf)]).toEqual([[], ["b"], ["a"]]);
 });
 
+test("a standby moves its first pool to a thread at once, while many new pools wait for their turn", async () => {
+  await start(["a"]);
+  isSlow = true;
+  scheduler.configure(configWith(["a", "b", "c", "d", "e"]));
+  isSlow = false;
+  await settled();
+  expect(scheduler.reports(0).map(({ pool }) => pool)).toEqual([A]);
+  expect(poolsOf(main)).toEqual([]);
+});
+
 test("a host does not start when its only pool cannot be opened", async () => {
   main.fails.set("open", broken);
   await expect(start(["a"])).rejects.toBe(broken);
