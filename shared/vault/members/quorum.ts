@@ -1,5 +1,5 @@
 /** Asks the members of a vault, and counts only the disks that the present configuration names. */
-import { sleep, type Clock } from "../../clock.ts";
+import { sleep, type Cancel, type Clock } from "../../clock.ts";
 import { deadline } from "../../deadline.ts";
 import { assert } from "../../errors.ts";
 import type { Answer, Asked, Configuration, MemberCall, Told } from "./member-calls.ts";
@@ -26,8 +26,10 @@ export interface Refused {
   readonly isFull: boolean;
 }
 
-/** A member that is slower does not count for this question. */
+/** A member that is slower counts for this question only if there is no majority without it. */
 const ANSWER_MS = 1000;
+/** The time limit in that case. The same question would only queue behind the first one, and make a busy member slower still. */
+const NEEDED_ANSWER_MS = 5000;
 /** Time limit of one call with all its repetitions. */
 export const DEADLINE_MS = 20_000;
 const RETRY_MS = 50;
@@ -41,10 +43,18 @@ export function fullReason(refusals: readonly Refused[]): string | null {
   return MEMBERS - full.length < MAJORITY ? full.map(({ reason }) => reason).join("; ") : null;
 }
 
+/** Returns whether the open answers can complete a majority, and a second question would reach no further member. */
+const needsSlowMembers = (
+  asked: readonly MemberAccess[],
+  heard: readonly unknown[],
+  failed: readonly MemberAccess[],
+): boolean =>
+  !isMajority(heard) && asked.length - failed.length >= MAJORITY && failed.every(({ welcome }) => welcome === null);
+
 export class Quorum {
   readonly members: readonly MemberAccess[];
   readonly #clock: Clock;
-  /** Members that did not answer in time. They are asked, and nobody waits for them until they answer again. */
+  /** Members that did not answer in time. They are asked, and until they answer again only a lacking majority waits for them. */
   readonly #hanging = new Set<MemberAccess>();
   #configuration: Configuration | null = null;
   #isClosed = false;
@@ -105,25 +115,38 @@ export class Quorum {
     if (configuration === null) return [];
     return await new Promise((resolve) => {
       const heard: Heard<Call>[] = [];
+      const failed: MemberAccess[] = [];
       const awaited = new Set(members.filter((member) => !this.#hanging.has(member)));
+      const endMs = this.#clock.monotonicMs() + NEEDED_ANSWER_MS;
+      let cancel: Cancel | null = null;
+      const waitFor = (limitMs: number): void => {
+        cancel?.();
+        cancel = deadline(this.#clock, limitMs, late, () => heard.length + refusals.length);
+      };
       const end = (): void => {
-        cancel();
+        cancel?.();
+        cancel = null;
         resolve([...heard]);
       };
       const late = (): void => {
         for (const member of awaited) this.#hanging.add(member);
-        end();
+        awaited.clear();
+        if (this.#clock.monotonicMs() < endMs && needsSlowMembers(members, heard, failed)) waitFor(RETRY_MS);
+        else end();
       };
-      const cancel = deadline(this.#clock, ANSWER_MS, late, () => heard.length + refusals.length);
+      waitFor(ANSWER_MS);
       for (const member of members)
         void this.#askOne(member, configuration, { call, asked, body }).then((answered) => {
           awaited.delete(member);
           this.#hanging.delete(member);
           if (answered !== null && "isFull" in answered) refusals.push(answered);
-          else if (answered !== null) heard.push(answered);
-          if (awaited.size === 0 || isEnough(heard)) end();
+          if (answered !== null && "told" in answered) heard.push(answered);
+          else failed.push(member);
+          if (cancel === null) return;
+          if (isEnough(heard)) end();
+          else if (awaited.size === 0) late();
         });
-      if (awaited.size === 0) end();
+      if (awaited.size === 0) late();
     });
   }
 
