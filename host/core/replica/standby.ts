@@ -126,10 +126,14 @@ function onListing(
 }
 
 /** The primary reports each record, so a look only finds what nobody reported. While nothing happens, few looks suffice. */
-const nextListingMs = ({ quietListings, settings: { listIntervalMs } }: ReplicaState, now: number): number =>
-  quietListings < QUIET_LISTINGS || listIntervalMs > QUIET_INTERVAL_MS
-    ? now + listIntervalMs
+const nextListingMs = (state: ReplicaState, now: number): number =>
+  !hasNoNews(state) || state.settings.listIntervalMs > QUIET_INTERVAL_MS
+    ? now + state.settings.listIntervalMs
     : nextMomentMs(now, QUIET_INTERVAL_MS);
+
+/** One of many pools looks seldom anyway. It does so together with the others, because they then share one request. */
+const hasNoNews = ({ quietListings, settings }: ReplicaState): boolean =>
+  quietListings >= (settings.yields === true ? 1 : QUIET_LISTINGS);
 
 /** Retention has deleted the next record: only a checkpoint beyond it helps. */
 function onLate(state: ReplicaState, tries: number): ReplicaStep {
@@ -315,8 +319,8 @@ function list(state: ReplicaState, tries: number, how: "usual" | "full" = "usual
   );
 }
 
-const isQuiet = ({ quietListings, applied, alarm, settings }: ReplicaState): boolean =>
-  applied !== null && alarm === null && (quietListings >= QUIET_LISTINGS || settings.asksOthers === true);
+const isQuiet = (state: ReplicaState): boolean =>
+  state.applied !== null && state.alarm === null && (hasNoNews(state) || state.settings.asksOthers === true);
 
 function read(state: ReplicaState, found: TimedListing, from: Slot, to: Slot, tries: number): ReplicaStep {
   return act(

@@ -49,6 +49,13 @@ export interface Decision extends Named {
   readonly size: number;
 }
 
+/** The names that a member has in one folder. */
+export interface Leaves {
+  readonly sure: readonly string[];
+  /** Names whose value may not be decided. */
+  readonly open: readonly string[];
+}
+
 export interface MemberCalls {
   /** Phase 1. */
   promise: { readonly asked: Named & { readonly ballot: Ballot }; readonly told: ToldVote };
@@ -57,10 +64,10 @@ export interface MemberCalls {
   /** Says that a majority has accepted the value. */
   decide: { readonly asked: Named & { readonly value: string }; readonly told: Done };
   read: { readonly asked: Named; readonly told: ToldVote };
+  /** A member may list only the first folders, if they have many names. */
   list: {
-    readonly asked: { readonly folder: string };
-    /** `open`: names whose value may not be decided. */
-    readonly told: { readonly sure: readonly string[]; readonly open: readonly string[] };
+    readonly asked: { readonly folders: readonly string[] };
+    readonly told: { readonly listed: readonly Leaves[] };
   };
   remove: { readonly asked: Named; readonly told: Done };
   /** Replaces what the name had if that was older. */
@@ -164,7 +171,7 @@ const READERS: { readonly [Call in MemberCall]: (asked: Fields) => Asked<Call> }
   accept: proposalIn,
   decide: (asked) => ({ ...nameIn(asked), value: valueIn(asked) }),
   read: nameIn,
-  list: ({ folder }) => ({ folder: nameIn({ name: folder }).name }),
+  list: ({ folders }) => ({ folders: listOf(folders, "folders").map((name) => nameIn({ name }).name) }),
   remove: nameIn,
   keep: (asked) => ({ ...nameIn(asked), version: wholeOf(asked["version"], "version") }),
   kept: nameIn,
@@ -183,10 +190,9 @@ const READERS: { readonly [Call in MemberCall]: (asked: Fields) => Asked<Call> }
 /** @throws {HotspareError} HS_MESSAGE_INVALID, HS_ID_INVALID */
 export function readConfiguration(found: unknown): Configuration {
   const { number, disks } = recordOf(found, "configuration");
-  if (!Array.isArray(disks)) throw invalid("disks", disks, "a list");
   return {
     number: wholeOf(number, "number"),
-    disks: disks.map((entry: unknown) => {
+    disks: listOf(disks, "disks").map((entry) => {
       const { member, disk } = recordOf(entry, "disk");
       return { member: parseNodeId(textOf(member, "member", /^/)), disk: textOf(disk, "disk", VALUE) };
     }),
@@ -196,6 +202,11 @@ export function readConfiguration(found: unknown): Configuration {
 function recordOf(found: unknown, field: string): Fields {
   if (typeof found !== "object" || found === null || Array.isArray(found)) throw invalid(field, found, "an object");
   return found as Fields;
+}
+
+function listOf(found: unknown, field: string): readonly unknown[] {
+  if (Array.isArray(found)) return found;
+  throw invalid(field, found, "a list");
 }
 
 function textOf(found: unknown, field: string, form: RegExp): string {

@@ -8,10 +8,11 @@ import { createHash } from "node:crypto";
 import { sleep, type Cancel, type Clock } from "../../clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../errors.ts";
 import type { Random } from "../../random.ts";
+import { GatheredCalls } from "../../runtime/gathered-calls.ts";
 import { hostsFolder, type VaultFolder, type VaultName } from "../layout.ts";
 import type { Content, Pieces, PutOptions, PutResult, Range, Space, Vault } from "../vault.ts";
 import { folderOf, vaultPath } from "../vault-path.ts";
-import type { ToldVote } from "./member-calls.ts";
+import type { Leaves, ToldVote } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
 import { DEADLINE_MS, fullReason, isAll, Quorum, type Heard, type Question, type Refused } from "./quorum.ts";
 import { choose, decidedValue, FAST, MAJORITY, makeBallot, MEMBERS, roundOf, type Ballot } from "./register.ts";
@@ -52,6 +53,10 @@ export class MembersVault implements Vault {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #versions = new Map<string, number>();
+  readonly #listings = new GatheredCalls(
+    () => Promise.resolve(),
+    (folders: readonly VaultFolder[]) => this.#listEach(folders),
+  );
 
   constructor({ members, clock, random }: MembersVaultOptions) {
     this.#quorum = new Quorum(members, clock);
@@ -99,10 +104,10 @@ export class MembersVault implements Vault {
   async list(folder: VaultFolder): Promise<readonly string[]> {
     vaultPath(folder);
     if (await this.#quorum.isNew()) return [];
-    const heard = await this.#quorum.askMajority({ call: "list", asked: { folder } });
-    if (heard === null) throw this.#fault("list", folder);
-    const sure = new Set(heard.flatMap(({ told }) => told.sure));
-    const open = new Set(heard.flatMap(({ told }) => told.open).filter((leaf) => !sure.has(leaf)));
+    const heard = await this.#listings.ask(folder);
+    if (heard.length < MAJORITY) throw this.#fault("list", folder);
+    const sure = new Set(heard.flatMap((leaves) => leaves.sure));
+    const open = new Set(heard.flatMap((leaves) => leaves.open).filter((leaf) => !sure.has(leaf)));
     await Promise.all(
       [...open].map(async (leaf) => {
         const found = await this.#find(`${folder}/${leaf}`);
@@ -111,6 +116,15 @@ export class MembersVault implements Vault {
       }),
     );
     return [...sure].sort();
+  }
+
+  /** Returns for each folder what a majority has there, or nothing if no majority answers. */
+  async #listEach(folders: readonly VaultFolder[]): Promise<readonly (readonly Leaves[])[]> {
+    const heard = await this.#quorum.askMajority({ call: "list", asked: { folders } });
+    if (heard === null) return folders.map(() => []);
+    const count = Math.max(1, Math.min(...heard.map(({ told }) => told.listed.length)));
+    const first = folders.slice(0, count).map((_, at) => heard.flatMap(({ told }) => told.listed[at] ?? []));
+    return count < folders.length ? [...first, ...(await this.#listEach(folders.slice(count)))] : first;
   }
 
   /** What `get` and `list` show is on the disks of a majority already. */

@@ -7,7 +7,7 @@
 import { assert } from "../../errors.ts";
 import type { DirectoryIo } from "../directory/directory-io.ts";
 import { folderOf } from "../vault-path.ts";
-import type { Told, ToldVote } from "./member-calls.ts";
+import type { Leaves, Told, ToldVote } from "./member-calls.ts";
 import { NO_VOTE, type Ballot, type Vote } from "./register.ts";
 import { DamagedLog, SegmentLog, type Place } from "./segment-log.ts";
 
@@ -66,6 +66,9 @@ const ENTRY_BYTES = 200;
 const TIDY_BYTES = MIB;
 /** The log may be so many times as large as what counts in it. */
 const MAX_WASTE = 2;
+
+/** Names of several folders in one answer. Commits wait while a member lists them. */
+const MAX_LISTED = 2048;
 
 export class VoteStore {
   readonly #log: SegmentLog;
@@ -143,12 +146,19 @@ export class VoteStore {
     return { votes, others: [...(found?.folders ?? []), ...kept] };
   }
 
-  /** As `list`, for the answer of a member. */
-  leaves(folder: string): Told<"list"> {
-    const { votes, others } = this.list(folder);
-    const leaves = (isDecided: boolean): string[] =>
-      votes.flatMap(([leaf, { decided }]) => (decided > 0 === isDecided ? [leaf] : []));
-    return { sure: [...leaves(true), ...others], open: leaves(false) };
+  /** As `list`, for the answer of a member. Lists the first folder, and further ones while the answer is small. */
+  leaves(folders: readonly string[]): Told<"list"> {
+    const listed: Leaves[] = [];
+    let names = 0;
+    for (const folder of folders) {
+      const { votes, others } = this.list(folder);
+      names += votes.length + others.length;
+      if (listed.length > 0 && names > MAX_LISTED) break;
+      const leaves = (isDecided: boolean): string[] =>
+        votes.flatMap(([leaf, { decided }]) => (decided > 0 === isDecided ? [leaf] : []));
+      listed.push({ sure: [...leaves(true), ...others], open: leaves(false) });
+    }
+    return { listed };
   }
 
   /** As `decisionsSince`, for the answer of a member. */

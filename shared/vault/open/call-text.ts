@@ -5,8 +5,6 @@ const ACTIONS: Readonly<Record<VaultCall, string>> = {
   put: "write",
   get: "read",
   list: "list",
-  listAll: "list",
-  listEach: "list",
   sync: "sync",
   remove: "remove",
   hint: "write",
@@ -23,7 +21,7 @@ export const callText = (request: VaultRequest): { readonly action: string; read
 function nameOf(request: VaultRequest): string {
   if ("name" in request) return request.name;
   if ("folder" in request) return request.folder;
-  if ("folders" in request) return request.folders.join(", ");
+  if ("series" in request) return request.series.flat().join(", ");
   if (request.call === "space") return "its free space";
   return request.call === "fileSystem" ? "its file system" : "its temporary files";
 }

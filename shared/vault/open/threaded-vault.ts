@@ -8,17 +8,18 @@
 import type { Worker } from "node:worker_threads";
 import type { Clock } from "../../clock.ts";
 import { deadline } from "../../deadline.ts";
-import { HotspareError, isHotspareError } from "../../errors.ts";
+import { assert, HotspareError, isHotspareError } from "../../errors.ts";
 import { deserializeError } from "../../runtime/threads/thread-error.ts";
 import { ThreadRequests } from "../../runtime/threads/thread-requests.ts";
 import { SMALL_THREAD_HEAP } from "../../runtime/threads/thread-heap.ts";
 import { startThread, type ThreadEntry } from "../../runtime/threads/spare-threads.ts";
 import { threadUrl } from "../../runtime/threads/thread-url.ts";
+import { isBucket } from "../bucket-url.ts";
+import { GatheredCalls } from "../../runtime/gathered-calls.ts";
 import type { VaultFolder, VaultName } from "../layout.ts";
 import type { FileSystem } from "../mount.ts";
-import { isFolder } from "../vault-place.ts";
 import type {
-  FolderListing,
+  FolderSeries,
   FromVaultThread,
   PackedPut,
   ToVaultThread,
@@ -44,14 +45,11 @@ export interface ThreadedVaultOptions {
 
 type State = { readonly type: "open" } | { readonly type: "closing" | "ended"; readonly reason: string };
 
-interface Listings {
-  readonly folders: VaultFolder[];
-  readonly result: Promise<readonly FolderListing[]>;
-}
-
 const CLOSE_TIMEOUT_MS = 2000;
 /** A call that takes longer is late. A large upload also is, which does no harm: the host then tries a small write. */
 const LATE_MS = 1000;
+
+const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export const VAULT_THREAD: ThreadEntry = {
   url: threadUrl("./vault-thread", import.meta.url),
@@ -66,9 +64,8 @@ export class ThreadedVault implements Vault {
   readonly #exited: Promise<void>;
   readonly #requests = new ThreadRequests<VaultRequest>((message) => this.#post(message));
   readonly #watches = new Map<number, () => void>();
-  readonly #isFolder: boolean;
-  /** Listings that are about to be requested. */
-  #listings: Listings | null = null;
+  readonly #isBucket: boolean;
+  readonly #listings = new GatheredCalls(nextTurn, (series: readonly FolderSeries[]) => this.#ask("list", { series }));
   #state: State = { type: "open" };
   #lastWatch = 0;
   #heardMs = 0;
@@ -77,7 +74,7 @@ export class ThreadedVault implements Vault {
   constructor(options: ThreadedVaultOptions) {
     const { directory, clock, priority, onFailure = rethrow, closeTimeoutMs = CLOSE_TIMEOUT_MS } = options;
     this.#clock = clock;
-    this.#isFolder = isFolder(directory);
+    this.#isBucket = isBucket(directory);
     this.#onFailure = onFailure;
     this.#closeTimeoutMs = closeTimeoutMs;
     this.#thread = startThread(VAULT_THREAD, { directory, priority } satisfies VaultThreadData);
@@ -114,30 +111,22 @@ export class ThreadedVault implements Vault {
     return bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  /** Sends one request for all listings that begin in the same turn of the event loop: hundreds of pools look at once. */
   async list(folder: VaultFolder): Promise<readonly string[]> {
-    // Elsewhere a slow request would delay the others.
-    if (!this.#isFolder) return await this.#ask("list", { folder });
-    this.#listings ??= this.#beginListings();
-    const { folders, result } = this.#listings;
-    const at = folders.push(folder) - 1;
-    const listing = (await result)[at];
-    if (listing === undefined) throw new HotspareError("HS_INTERNAL", { what: `the listing of ${folder} is missing` });
-    if ("error" in listing) throw deserializeError(listing.error);
-    return listing.names;
+    const [names = []] = await this.listAll([folder]);
+    return names;
   }
 
-  #beginListings(): Listings {
-    const folders: VaultFolder[] = [];
-    const result = new Promise<void>((resolve) => setImmediate(resolve)).then(() => {
-      this.#listings = null;
-      return this.#ask("listEach", { folders });
-    });
-    return { folders, result };
-  }
-
-  readonly listAll = (folders: readonly VaultFolder[]): Promise<readonly (readonly string[])[]> =>
-    this.#ask("listAll", { folders });
+  /** Sends one request for all listings that begin in the same turn of the event loop: hundreds of pools look at once. */
+  readonly listAll = async (folders: FolderSeries): Promise<readonly (readonly string[])[]> => {
+    // In a bucket a slow request would delay the others.
+    const [listing] = this.#isBucket
+      ? await this.#ask("list", { series: [folders] })
+      : [await this.#listings.ask(folders)];
+    assert(listing !== undefined, "the vault's thread answers each listing");
+    if ("names" in listing) return listing.names;
+    this.#failedMs = this.#clock.monotonicMs();
+    throw deserializeError(listing.error);
+  };
 
   async sync(folder: VaultFolder): Promise<void> {
     await this.#ask("sync", { folder });

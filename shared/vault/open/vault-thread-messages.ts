@@ -18,16 +18,8 @@ export interface VaultCalls {
     readonly answer: PackedPut;
   };
   get: { readonly asked: { readonly name: VaultName; readonly range: Range }; readonly answer: Uint8Array | null };
-  list: { readonly asked: { readonly folder: VaultFolder }; readonly answer: readonly string[] };
-  /** Independent folders. An error is only that of its folder. */
-  listEach: {
-    readonly asked: { readonly folders: readonly VaultFolder[] };
-    readonly answer: readonly FolderListing[];
-  };
-  listAll: {
-    readonly asked: { readonly folders: readonly VaultFolder[] };
-    readonly answer: readonly (readonly string[])[];
-  };
+  /** The series are independent, and an error is only that of its series. */
+  list: { readonly asked: { readonly series: readonly FolderSeries[] }; readonly answer: readonly SeriesListing[] };
   sync: { readonly asked: { readonly folder: VaultFolder }; readonly answer: null };
   remove: { readonly asked: { readonly name: VaultName }; readonly answer: boolean };
   hint: { readonly asked: { readonly name: VaultName; readonly bytes: Uint8Array }; readonly answer: null };
@@ -63,4 +55,7 @@ export type PackedPut =
   | { readonly type: "created" | "exists" }
   | { readonly type: Failed; readonly error: ThreadError };
 
-export type FolderListing = { readonly names: readonly string[] } | { readonly error: ThreadError };
+/** Folders that must be listed one after the other. */
+export type FolderSeries = readonly VaultFolder[];
+
+export type SeriesListing = { readonly names: readonly (readonly string[])[] } | { readonly error: ThreadError };

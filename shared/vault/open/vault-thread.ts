@@ -14,11 +14,11 @@ import { fileSystemOf } from "../mount.ts";
 import { listAll } from "../list-all.ts";
 import { callText } from "./call-text.ts";
 import { openVault } from "./open-vault.ts";
-import type { VaultFolder } from "../layout.ts";
 import type {
-  FolderListing,
+  FolderSeries,
   FromVaultThread,
   PackedPut,
+  SeriesListing,
   ToVaultThread,
   VaultCall,
   VaultCalls,
@@ -82,11 +82,7 @@ async function perform(request: VaultRequest): Promise<VaultCalls[VaultCall]["an
     case "get":
       return vault.get(request.name, request.range);
     case "list":
-      return vault.list(request.folder);
-    case "listEach":
-      return Promise.all(request.folders.map(listOne));
-    case "listAll":
-      return listAll(vault, request.folders);
+      return Promise.all(request.series.map(listSeries));
     case "sync":
       await vault.sync(request.folder);
       return null;
@@ -106,11 +102,13 @@ async function perform(request: VaultRequest): Promise<VaultCalls[VaultCall]["an
   }
 }
 
-async function listOne(folder: VaultFolder): Promise<FolderListing> {
+async function listSeries(folders: FolderSeries): Promise<SeriesListing> {
   try {
-    return { names: await vault.list(folder) };
+    return { names: await listAll(vault, folders) };
   } catch (error) {
-    return { error: serializeError(error, { code: "HS_VAULT_IO", details: { action: "list", name: folder } }) };
+    return {
+      error: serializeError(error, { code: "HS_VAULT_IO", details: { action: "list", name: folders.join(", ") } }),
+    };
   }
 }
 

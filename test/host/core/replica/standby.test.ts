@@ -1,5 +1,6 @@
 /** Following the journal, restoring, and taking over without an order. */
 import { describe, expect, test } from "vitest";
+import { nextTickAtMs } from "../../../../host/core/replica/next-tick.ts";
 import type { BootId } from "../../../../shared/ids.ts";
 import { slot } from "../../../../shared/position.ts";
 import type { Role } from "../../../../shared/wire/message-fields.ts";
@@ -86,6 +87,16 @@ describe("a standby that follows the journal", () => {
     script.send({ type: "listed", call: script.asked("list").call, listing, reason: "", restMs: 2000 });
     expect(script.tick(2000)).toEqual([]);
     expect(script.send({ type: "journal-changed" })).toMatchObject([{ type: "list" }]);
+  });
+
+  test("as one of many pools lists one folder after a look without news, at the same moments as the others", () => {
+    const script = PoolScript.standby(headAt(history(2), 2), { yields: true, listIntervalMs: 500 });
+    script.tick();
+    script.listed([2]);
+    script.tick(530);
+    expect(script.asked("list")).toMatchObject({ isQuiet: true });
+    script.listed([2]);
+    expect(nextTickAtMs(script.state) % 500).toBe(0);
   });
 
   test("in a bucket may ask other hosts before a listing, but never when the vault itself must settle a doubt", () => {

@@ -72,7 +72,7 @@ describe("a vault on the disks of three members", () => {
     expect(await members.open().get(record(1), WHOLE)).toEqual(bytes("ok"));
     const folder = recordFolder(pool, slot(1));
     await until(async () => {
-      const answered = await near?.ask("list", { folder }, { configuration: 1, body: undefined });
+      const answered = await near?.ask("list", { folders: [folder] }, { configuration: 1, body: undefined });
       return JSON.stringify(answered?.answer).includes('"open":[]');
     });
   });

@@ -1,0 +1,98 @@
+/** Members on overloaded machines: a vault gives them no more work than it must, and takes their answers when they come. */
+import { expect, onTestFinished, test } from "vitest";
+import type { PoolId } from "../../../../shared/ids.ts";
+import { slot } from "../../../../shared/position.ts";
+import { systemRandom } from "../../../../shared/random.ts";
+import { recordFolder, recordName } from "../../../../shared/vault/layout.ts";
+import type { MemberCall } from "../../../../shared/vault/members/member-calls.ts";
+import type { MemberLink } from "../../../../shared/vault/members/member-link.ts";
+import { MembersVault } from "../../../../shared/vault/members/members-vault.ts";
+import { HandClock } from "../../../host/replica/hand-clock.ts";
+import { until } from "../../../until.ts";
+import { LocalMembers } from "./local-members.ts";
+
+const RECORD = recordName("main" as PoolId, slot(1));
+const BYTES = Buffer.from("a record");
+
+interface Observed {
+  readonly calls: MemberCall[];
+  /** The vault gets no answer of this member before. */
+  readonly answer: () => void;
+}
+
+function holdAnswers(link: MemberLink): Observed {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const calls: MemberCall[] = [];
+  const ask = link.ask.bind(link);
+  link.ask = (call, asked, options) => {
+    calls.push(call);
+    return ask(call, asked, options).finally(() => promise);
+  };
+  return { calls, answer: resolve };
+}
+
+async function slowMembers({ away = 0 } = {}) {
+  const members = await LocalMembers.start();
+  onTestFinished(() => members.close());
+  for (const id of members.ids.slice(0, away)) await members.stop(id);
+  const links = members.connect();
+  await Promise.all(links.map(({ tried }) => tried));
+  const clock = new HandClock();
+  const vault = new MembersVault({ members: links, clock, random: systemRandom });
+  const held = links.map(holdAnswers) as [Observed, Observed, Observed];
+  const pass = async (ms: number): Promise<void> => {
+    for (let passed = 0; passed < ms; passed += 10) await clock.pass(10);
+  };
+  return { members, links, vault, held, pass };
+}
+
+test.each([0, 1])(
+  "a vault asks once, and waits for members that need three seconds, while %i is away",
+  async (away) => {
+    const { vault, held, pass } = await slowMembers({ away });
+    const put = vault.put(RECORD, BYTES, { isSole: true });
+    await pass(1500);
+    const space = vault.space();
+    await pass(1500);
+    expect(held[2].calls).toEqual(["accept", "space"]);
+    for (const { answer } of held) answer();
+    expect(await put).toEqual({ type: "created" });
+    expect((await space).freeBytes).toBeGreaterThan(0);
+  },
+);
+
+test("a vault that waits for a silent member asks another one as soon as that is back", async () => {
+  const { members, links, vault, held, pass } = await slowMembers({ away: 1 });
+  const [returning, well] = held;
+  for (const { answer } of [returning, well]) answer();
+  const space = vault.space();
+  await pass(1500);
+  await members.begin(members.ids[0]!);
+  await until(() => links[0]?.welcome !== null);
+  await pass(200);
+  expect(returning.calls).toEqual(["space"]);
+  expect((await space).freeBytes).toBeGreaterThan(0);
+});
+
+test("a vault gives a call up if no member ever answers", async () => {
+  const { vault, pass } = await slowMembers();
+  const failed = vault.space().catch((error: unknown) => error);
+  await pass(21_000);
+  expect(await failed).toMatchObject({ code: "HS_VAULT_IO" });
+});
+
+test.each([
+  { pools: 6, records: 1, messages: 1 },
+  { pools: 4, records: 600, messages: 2 },
+])("a vault lists $pools journals of $records records in $messages messages", async ({ pools, records, messages }) => {
+  const { vault, held } = await slowMembers();
+  for (const { answer } of held) answer();
+  const ids = Array.from({ length: pools }, (_, at) => `pool-${at}` as PoolId);
+  const names = ids.map((id, more) => Array.from({ length: records + more }, (_, at) => recordName(id, slot(at))));
+  await Promise.all(names.flat().map((name) => vault.put(name, BYTES, { isSole: true })));
+
+  const folders = ids.map((id) => recordFolder(id, slot(0)));
+  const listed = folders.map(async (folder) => (await vault.list(folder)).map((leaf) => `${folder}/${leaf}`));
+  expect(await Promise.all(listed)).toEqual(names);
+  expect(held[0].calls.filter((call) => call === "list")).toHaveLength(messages);
+});
