@@ -224,6 +224,8 @@ function decideTakeover(before: PoolView, inputs: FailoverInputs): FailoverDecis
   // Continues an earlier order.
   if (pausedUntilMs !== null && before.order === null)
     return decided(before, waitingState(before, hosts), pausedUntilMs);
+  // Hosts open many new pools one after the other. An early agreement would make all proxies send their orders at once.
+  if (isUnopened(before, hosts)) return decided(before, "waiting", Number.POSITIVE_INFINITY);
   const quorum = quorumOf(before, inputs);
   const view = updateAgreed(before, quorum, nowMs);
   if (view.order !== null) return decided(view, "taking-over", view.order.deadlineMs);
@@ -241,6 +243,12 @@ function decideTakeover(before: PoolView, inputs: FailoverInputs): FailoverDecis
     nowMs >= view.voteDueMs ? askStandbys(view, inputs) : decided(view, waitingState(view, hosts), turnMs);
   return { ...waiting, wakeMs: Math.min(turnMs, waiting.view.voteDueMs) };
 }
+
+const isUnopened = ({ pool, fence, order, peerOrder }: PoolView, hosts: Hosts): boolean =>
+  fence === null &&
+  order === null &&
+  peerOrder === null &&
+  [...hosts.values()].every(({ report }) => report === null || poolReportOf(report.body, pool) === null);
 
 export function quorumOf(
   view: PoolView,

@@ -14,6 +14,12 @@ function looksIn(world: World, ms: number): number {
   return world.effects.filter((effect) => effect.type === "probe" && effect.host === B).length;
 }
 
+it("a proxy counts votes for a new pool only when a host has opened it, so that proxies order in turn", () => {
+  const world = new World().after(SETTINGS.takeoverMs).heard(B, report(B, {}, { pools: [] }));
+  expect(world.view()).toMatchObject({ state: "waiting", incident: { cause: "no primary yet", agreedMs: null } });
+  expect(world.heard(B, report(B, { fence: null })).view().order?.host).toBe(B);
+});
+
 describe("the epoch and the route of a pool", () => {
   it("follow the claim of a serving host, and not the report of a standby", () => {
     const world = new World().heard(B, report(B, { fence: fence(A, 7) }));
