@@ -10,12 +10,16 @@ export interface JsonLimits {
   readonly depth: number;
 }
 
+/** Only `\u` can hide a letter or an underscore. */
+const MAY_HAVE_PROTO = /__proto__|\\u/;
+
 export function parseBoundedJson(bytes: Uint8Array, limits: JsonLimits): unknown {
   if (bytes.length > limits.bytes) throw invalid(`${bytes.length} bytes`, `at most ${limits.bytes} bytes`);
   const text = decodeUtf8(bytes);
   if (deeperThan(text, limits.depth)) throw invalid("too many levels", `at most ${limits.depth} levels`);
   try {
-    return JSON.parse(text, refuseProto);
+    // A reviver makes parsing several times slower, and gossip about many pools is long.
+    return JSON.parse(text, MAY_HAVE_PROTO.test(text) ? refuseProto : undefined);
   } catch (error) {
     if (error instanceof HotspareError) throw error;
     throw invalid("no JSON", "JSON", error);
