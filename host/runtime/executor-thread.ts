@@ -3,6 +3,7 @@
  * nothing with the other pools that could hang. Its tick shows that it is alive. A fatal error ends only this thread,
  * and the main thread opens its pools again.
  */
+import { flushCompileCache } from "node:module";
 import { constants, getPriority, setPriority } from "node:os";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Cancel } from "../../shared/clock.ts";
@@ -107,6 +108,8 @@ let cancelTick: Cancel = () => undefined;
 
 executor.onRole(() => postStatus(true));
 port.on("message", onMessage);
+// Node.js would write it only when this thread ends, and the next executors load the same modules.
+flushCompileCache();
 await listener.listen(path);
 keepTicking();
 keepPostingStatus();
