@@ -13,6 +13,8 @@ export const SILENT_MS = 200;
 export const REFUSED_MS = 2 * BEAT_MS;
 /** The same for a proxy whose beats have recently come late, as on a busy machine. */
 export const MAX_SILENT_MS = 1000;
+/** A proxy keeps that limit for so long after a silence that it has survived. A busy machine stalls it again within minutes. */
+export const STALL_MEMORY_MS = 900_000;
 /** People hear of missing beats after this time. By then gossip has noticed a proxy that is gone. */
 export const UNHEARD_MS = 10_000;
 /** The gap that a proxy expects of another one at first: it does not know yet how busy the machines are. */
@@ -106,6 +108,8 @@ export interface HolderPeer {
   readonly isRefused: boolean;
   /** The longest recent time between two beats; it fades. */
   readonly gapMs: number;
+  /** When it last came back from a short silence that nothing had announced. Absent: never. */
+  readonly stalledMs?: number | undefined;
   /** See `slackMsOf`. */
   readonly slackMs: number;
   /** Since when `routed` has been as it is. */
@@ -217,15 +221,26 @@ export const newHolderState = (nowMs: number): HolderState => ({
   layoutMs: nowMs,
 });
 
-/**
- * Returns how long that proxy may be silent. When a pool is served again, a proxy sends all requests that have waited at
- * once, and its beats come late. To take its address then would break just those requests.
- */
+/** Returns how long that proxy may be silent. */
 export function silentLimitMs(peer: HolderPeer): number {
-  const { gapMs, slackMs, isRefused, report, heardMs, routedMs, movedMs = routedMs } = peer;
+  const { gapMs, slackMs, isRefused, heardMs, stalledMs = Number.NEGATIVE_INFINITY } = peer;
   if (isRefused) return REFUSED_MS;
-  const mayBeBusy = !report.routed || report.reloads === true || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
-  return slackMs + (mayBeBusy ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
+  const mayBeLate = hasMoreWork(peer) || heardMs - stalledMs < STALL_MEMORY_MS;
+  return slackMs + (mayBeLate ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
+}
+
+/**
+ * When a pool is served again, a proxy sends all requests that have waited at once, and its beats come late. To take its
+ * address then would break just those requests.
+ */
+const hasMoreWork = ({ report, heardMs, routedMs, movedMs = routedMs }: HolderPeer): boolean =>
+  !report.routed || report.reloads === true || heardMs - Math.max(routedMs, movedMs) < MAX_SILENT_MS;
+
+/** Returns `stalledMs` after a beat. */
+export function stalledAfter(peer: HolderPeer, nowMs: number): number | undefined {
+  const silentMs = nowMs - peer.heardMs - peer.slackMs;
+  const hasStalled = silentMs > SILENT_MS && silentMs <= MAX_SILENT_MS && !peer.isRefused && !hasMoreWork(peer);
+  return hasStalled ? nowMs : peer.stalledMs;
 }
 
 const FEW_POOLS = 16;

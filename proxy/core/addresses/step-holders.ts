@@ -25,6 +25,7 @@ import {
   SILENT_MS,
   silentLimitMs,
   slackMsOf,
+  stalledAfter,
   withoutOwnPause,
   withSlack,
   UNROUTED_MS,
@@ -265,6 +266,7 @@ function withBeat(
     isRefused: false,
     slackMs: slackMsOf(rules),
     gapMs: before === undefined ? FIRST_GAP_MS : gapAfter(before, nowMs),
+    stalledMs: before && stalledAfter(before, nowMs),
     routedMs: before === undefined ? nowMs : sinceMs(before.report, report, before.routedMs, nowMs),
     // Requests wait at the holder, also after all proxies have given their pool up.
     movedMs: state.prospect === "none" ? before?.movedMs : nowMs,

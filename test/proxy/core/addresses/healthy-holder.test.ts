@@ -1,5 +1,6 @@
 /** The machine of the primary is cut off from the other nodes, while a healthy one has the address. */
 import { expect, it } from "vitest";
+import { STALL_MEMORY_MS } from "../../../../proxy/core/addresses/holder-state.ts";
 import type { NodeId } from "../../../../shared/ids.ts";
 import { HolderWorld } from "./holder-world.ts";
 
@@ -108,4 +109,26 @@ it("a holder without a host yields to an unheard successor, also if the proxy be
   const before = world.takeovers.length;
   world.run(60_000);
   expect([world.layout(), world.takeovers.length]).toEqual([[[SECOND]], before]);
+});
+
+it("a holder on a machine that stalls every two minutes loses no address once the others have seen that", () => {
+  const world = settled();
+  const stall = (id: NodeId, forMs: number): void => {
+    world.pause(id);
+    world.run(forMs);
+    world.resume(id);
+    world.run(1000);
+  };
+  for (const id of world.ids) stall(id, 300);
+  const [holder = FIRST] = world.claimants("10.0.0.100");
+  world.takeovers.length = 0;
+  for (const forMs of [400, 800, 300]) {
+    world.run(120_000);
+    stall(holder, forMs);
+  }
+  expect(world.takeovers).toEqual([]);
+
+  world.run(STALL_MEMORY_MS);
+  stall(holder, 400);
+  expect(world.takeovers).toHaveLength(1);
 });
