@@ -5,6 +5,7 @@
 import type { ChangeEvent } from "../../core/change-events.ts";
 import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
+import { mayStillWait } from "./job-findings.ts";
 import { warnsOfServed } from "./pool-findings.ts";
 
 export interface Attention {
@@ -35,10 +36,11 @@ export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
       for (const [headline, detail] of found)
         if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
       const ended = [...before].filter(([headline, isTold]) => isTold && !known.has(headline));
-      const isWorse = (headline: string): boolean => warnsOfServed(headline) && hasOutage(status);
-      known = new Map([...known, ...ended.filter(([headline]) => isWorse(headline))]);
+      const isHidden = (headline: string): boolean =>
+        (warnsOfServed(headline) && hasOutage(status)) || mayStillWait(headline, status.pools);
+      known = new Map([...known, ...ended.filter(([headline]) => isHidden(headline))]);
       for (const [headline] of ended)
-        if (!isWorse(headline)) publish({ type: "attention", headline, detail: "", isOver: true });
+        if (!isHidden(headline)) publish({ type: "attention", headline, detail: "", isOver: true });
     },
     glance: (status) => {
       // With many pools a status is a long task.

@@ -16,6 +16,12 @@ function waitingTexts({ jobs = null }: PoolStatus, runs?: string): readonly stri
   return busy === null ? jobProblems(jobs) : [busy];
 }
 
+const headlineOf = ({ id }: PoolStatus): string => `Jobs of ${id} wait.`;
+
+/** Returns whether the jobs of this headline may wait without a finding: no host has counted them, or no worker can start. */
+export const mayStillWait = (headline: string, pools: readonly PoolStatus[]): boolean =>
+  pools.some((pool) => headlineOf(pool) === headline && (!pool.jobs || waitingTexts(pool).length > 0));
+
 export const jobFindings = ({ pools, hosts }: JudgedView, { busy }: Around): readonly Finding[] =>
   pools.flatMap((pool) => {
     // Without the vault or with an error in their file no worker can begin a job, so the host does not report them.
@@ -26,7 +32,7 @@ export const jobFindings = ({ pools, hosts }: JudgedView, { busy }: Around): rea
     const look = { ...step("Look at its jobs.", because, `hotspare jobs --pool ${pool.id}`), jobsOf: pool.id };
     const waiting = waitingTexts(pool, busy?.get(pool.id));
     const lines = waiting.map((text) => warning("pools", `pool ${pool.id}: ${text}`, cureOf(pool)));
-    return [{ ...warn(`Jobs of ${pool.id} wait.`, `${waiting.join("; ")}.`, look), lines }];
+    return [{ ...warn(headlineOf(pool), `${waiting.join("; ")}.`, look), lines }];
   });
 
 /** Never advises to delete jobs that only wait for a busy worker. */

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { attentionOf } from "../../../proxy/status/findings/attention-of.ts";
+import type { JobReport } from "../../../shared/wire/job-report.ts";
 import { C } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";
@@ -64,4 +65,28 @@ test("a pool without a successor gets no all-clear when it is not served at all"
     [],
     [{ isOver: true }],
   ]);
+});
+
+test("jobs that wait get no all-clear while a new primary has not counted them, or its worker does not start", () => {
+  const well = statusOf(followed());
+  const none = {
+    later: 0,
+    waiting: 0,
+    running: 0,
+    failed: 0,
+    donePerMinute: 0,
+    waitMs: 0,
+    unclaimed: [],
+    slow: [],
+    paused: [],
+  };
+  const withJobs = (jobs: JobReport | null, alarms: string[] = []): typeof well => ({
+    ...well,
+    pools: well.pools.map((pool) => ({ ...pool, jobs })),
+    hosts: well.hosts.map((host) => ({ ...host, alarms })),
+  });
+  const jobs = { ...none, waiting: 1, waitMs: 90_000, unclaimed: ["mial"] };
+  const waits = withJobs(jobs, ["main: jobs named mial wait, and no worker runs them"]);
+  const events = [waits, waits, withJobs(null), withJobs(jobs), waits, withJobs(none)].map(next);
+  expect(events).toMatchObject([[], [{ headline: "Jobs of main wait." }], [], [], [], [{ isOver: true }]]);
 });
