@@ -213,6 +213,15 @@ it.each([
   },
 );
 
+it("import names a default that the application has changed, and one check of two that it lacks", async () => {
+  const create = (columns: string): string => `create table users (id integer primary key, ${columns})`;
+  const role = "role text check (role in ('u', 'a')) default";
+  makeFile(pool.path("users.db"), create(`age int default '1' check (age > 0), ${role} 'u'`));
+  makeApp(pool.path("app.mjs"), [{ id: "users", sql: create(`age int default 1.0, ${role} 'a'`) }]);
+  const lost = ["the default 'u' for role", "one more CHECK"];
+  expect((await importFile("users.db")).err.split("\n")).toEqual(lost.map((text) => expect.stringContaining(text)));
+});
+
 it("import names an index, a view, NOT NULL and AUTOINCREMENT that the application lacks", async () => {
   const table = "create table t (id integer primary key autoincrement, a text not null, b text)";
   makeFile(

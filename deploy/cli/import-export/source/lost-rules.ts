@@ -26,7 +26,7 @@ export function lostRules({ database }: SourceFile, state: DatabaseSync, tables:
     const lacks = (rule: string): string => `Table ${table} of the file has ${rule}, and the application lacks it`;
     return [
       ...added.map((rule) => `${lacks(`the ${rule}`)}. If new rows need it, add it as a new schema entry`),
-      ...rules.map(
+      ...[...new Set(rules)].map(
         (rule) =>
           `${lacks(rule)}. If you need it, put it into the \`create table\` of a new pool, or rebuild the table`,
       ),
@@ -35,8 +35,8 @@ export function lostRules({ database }: SourceFile, state: DatabaseSync, tables:
 }
 
 /**
- * Returns the texts of the rules in a `create table`, by what they concern. Any default of a column stands for any other, and
- * so does any check: people write the same one in many ways.
+ * Returns the texts of the rules in a `create table`, by what they concern. Any computed default of a column stands for any
+ * other, and checks are only counted: people write the same one in many ways.
  */
 function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
   const found = db.prepare("select sql from main.sqlite_schema where type = 'table' and name = ? collate nocase");
@@ -49,7 +49,8 @@ function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
     .all(table);
   for (const column of columns) {
     const [name, value] = [String(column["name"]), String(column["dflt_value"] ?? "null")];
-    if (foldName(value) !== "null") rules.set(`default ${foldName(name)}`, `the default ${value} for ${name}`);
+    if (foldName(value) !== "null")
+      rules.set(`default ${foldName(name)} ${literalOf(value)}`, `the default ${value} for ${name}`);
     if (column["is_required"] === 1) rules.set(`required ${foldName(name)}`, `NOT NULL for ${name}`);
     const definition = bareSql(parts.find((part) => isColumn(part, name)) ?? "").replace(/\(.*\)/, "");
     const [, collation] = /\bCOLLATE (NOCASE|RTRIM)\b/.exec(definition) ?? [];
@@ -63,8 +64,17 @@ function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
     rules.set(`references ${names} ${isActive ? action : ""}`, text);
   }
   if (/\bAUTOINCREMENT\b/.test(bareSql(sql))) rules.set("counter", "AUTOINCREMENT, so that no id is used again");
-  if (/\bCHECK ?\(/.test(bareSql(sql))) rules.set("check", "a CHECK");
+  const checks = bareSql(sql).match(/\bCHECK ?\(/g) ?? [];
+  for (const at of checks.keys()) rules.set(`check ${at}`, at === 0 ? "a CHECK" : "one more CHECK");
   return rules;
+}
+
+/** Returns the same text for the spellings of one literal, such as `1`, `'1'` and `true`; `null`: the default is computed. */
+function literalOf(value: string): string | null {
+  const [, , text] = /^(['"])(.*)\1$/s.exec(value) ?? [];
+  const digits = text ?? value.replace(/^true$/i, "1").replace(/^false$/i, "0");
+  if (digits.trim() !== "" && !Number.isNaN(Number(digits))) return String(Number(digits));
+  return text === undefined ? null : `'${text}'`;
 }
 
 const REFERENCES = `select group_concat(lower("from"), ', ' order by seq) as names, on_delete from pragma_foreign_key_list(?) group by id`;
