@@ -21,7 +21,7 @@ import type { RequestScope } from "./request-scope.ts";
 import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
 import { missedInRead, missedInWrite, type MissedValue } from "./calls/missed-value.ts";
-import { LISTENER_FAILED, type SlipLog } from "./calls/slip-log.ts";
+import { LISTENER_FAILED, WRITE_REFUSED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 
 /** Request hash of a key that is given as text: such a key has only one request. */
@@ -211,7 +211,7 @@ export class AppPool implements Pool {
     } catch (error) {
       if (scope.isAnswered && isHotspareError(error) && error.code === "HS_WRITE_MISUSE") {
         const reason = `${scope.line}: ${String(error.details["reason"])}, at ${nearestPlace(error)}`;
-        this.#log.error({ reason }, "a write of the application was refused");
+        this.#log.error({ reason }, WRITE_REFUSED);
       }
       throw error;
     }

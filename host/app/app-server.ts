@@ -130,7 +130,7 @@ export class AppServer {
     });
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
-    if (isOfUser) blameApplication(() => PoolCalls.present?.request ?? null);
+    if (isOfUser) blameApplication(() => PoolCalls.present);
     const writerOf = (request: FastifyRequest): RequestScope | null =>
       SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
     if (isOfUser) {

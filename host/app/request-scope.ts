@@ -17,6 +17,8 @@ import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { LeavingAnswer } from "./calls/leaving-answer.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
+import { catchPipedErrors } from "./calls/responses/piped-stream.ts";
+import { placeOfRoute } from "./calls/route-place.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
 import type { Consistency } from "../commit/pool-access.ts";
 import type { IdempotencyKey } from "../store/store.ts";
@@ -76,6 +78,7 @@ export class RequestScope {
     if (!isSafe) hold();
     this.calls = new PoolCalls({
       tell,
+      route: () => placeOfRoute(request),
       request: () => this.line,
       mayRepeat: () => !this.#mustNotRepeat && !isSafe,
       isOver: () => raw.writableEnded || raw.destroyed || this.answer.hasLeft,
@@ -125,6 +128,7 @@ export class RequestScope {
   watch(isOfUser: boolean): void {
     this.calls.forgives = isOfUser;
     if (!isOfUser) return;
+    catchPipedErrors(this.#reply.raw, (error) => this.failRaw(error));
     // A link may log a client in, and its refusal is often a redirect.
     if (SAFE_METHODS.has(this.#request.method)) this.answer.watch(() => this.#reply.statusCode >= 300);
     else this.answer.watch(() => !this.#hasReturned && this.calls.haveEnded);

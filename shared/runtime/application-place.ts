@@ -88,16 +88,25 @@ const ORIGIN = "hotspareOrigin";
 const UNTOLD = "a line that Node.js does not name";
 let isBlaming = false;
 
+interface RequestPlace {
+  /** Method and path. */
+  readonly request: string | null;
+  /** File and line. */
+  readonly route: string | null;
+}
+
 /**
  * From now on the application is blamed for crashes whose stacks name nobody, such as those of `fetch` or of a stream.
- * @param request returns method and path of the request to which the present code belongs.
+ * @param present returns the request to which the present code belongs.
  */
-export function blameApplication(request: () => string | null): void {
+export function blameApplication(present: () => RequestPlace | null): void {
   if (isBlaming) return;
   isBlaming = true;
   process.on("uncaughtExceptionMonitor", (error: unknown) => {
-    const line = request();
-    const origin = line === null ? UNTOLD : `${UNTOLD}, begun by ${line}`;
+    const { request, route } = present() ?? {};
+    const origin = [UNTOLD, route && `in the route at ${route}`, request && `begun by ${request}`]
+      .filter(Boolean)
+      .join(", ");
     if (typeof error === "object" && error !== null) Reflect.set(error, ORIGIN, origin);
   });
 }

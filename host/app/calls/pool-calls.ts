@@ -51,6 +51,8 @@ export interface PoolCallsOptions {
   readonly mayRepeat?: () => boolean;
   /** Returns method and path of the request. */
   readonly request?: () => string;
+  /** Returns file and line of its route. */
+  readonly route?: () => string | null;
 }
 
 /** Stands for the call if the application itself has thrown. */
@@ -108,6 +110,11 @@ export class PoolCalls {
   /** Method and path; `null`: the calls are not those of a request. */
   get request(): string | null {
     return this.#options.request?.() ?? null;
+  }
+
+  /** File and line of the route; `null`: unknown, or the calls are not those of a request. */
+  get route(): string | null {
+    return this.#options.route?.() ?? null;
   }
 
   /** Whether the present code may run a second time for the same request. */

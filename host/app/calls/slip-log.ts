@@ -1,5 +1,6 @@
 /** Tells operators where an application forgot an `await`, or made another mistake that is no error. */
 import type { FastifyRequest } from "fastify";
+import { isHotspareError } from "../../../shared/errors.ts";
 import type { Log } from "../../../shared/log.ts";
 import { nearestPlace, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
@@ -19,6 +20,7 @@ export const SLIP_INSIDE = "an async function inside a write or read failed, and
 export const LISTENER_FAILED = "a listener of the application failed";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const JOB_DROPPED = "a job of the application was not added";
+export const WRITE_REFUSED = "a write of the application was refused";
 export const CHANGE_DROPPED = "a statement of the application has not run";
 export const FILE_UNNAMED = "a stored file of the application will be removed";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
@@ -133,11 +135,23 @@ export class SlipLog {
 
   /** The request is about to be answered with success. */
   succeeded(calls: PoolCalls, request: FastifyRequest): void {
+    if (calls.lastFailure !== null) this.#hidden(calls);
     const trace = this.files.find(calls);
     if (trace === null) return;
     const place = placeOfCall(trace, null);
     const reason = "the write of this request has not called pool.files.put(db, commit, place, content)";
     if (this.#isNew(place, FILE_UNNAMED)) this.#log.warn({ place, reason, ...fieldsOf(request) }, FILE_UNNAMED);
+  }
+
+  /** A wrong call fails each time, so no `catch` or `Promise.allSettled` is meant for it. */
+  #hidden({ lastFailure, firstSlip, unawaited, request }: PoolCalls): void {
+    const error = lastFailure?.error;
+    if (!isHotspareError(error) || error.code !== "HS_WRITE_MISUSE") return;
+    // The log has other lines for a missing `await`.
+    if (firstSlip !== null || unawaited.length > 0) return;
+    const place = nearestPlace(error);
+    const reason = `${request}: ${String(error.details["reason"])}, at ${place}`;
+    if (this.#isNew(place, WRITE_REFUSED)) this.#log.error({ reason }, WRITE_REFUSED);
   }
 
   /** The log has other lines for a promise that has failed, and for a call of the pool without `await`. */

@@ -15,6 +15,26 @@ export function watchPipedStream(payload: unknown, raw: ServerResponse, log: (er
   });
 }
 
+/**
+ * Calls `fail` with the error of a stream that a handler pipes into its response, if the handler does not listen for that. Node.js would
+ * end the host, and then the next one, to which a proxy sends the request.
+ */
+export function catchPipedErrors(raw: ServerResponse, fail: (error: Error) => void): void {
+  raw.on("pipe", (source) => {
+    // A listener of `once` is gone before a later one runs.
+    if (source.rawListeners("error").some((listener) => "listener" in listener)) return;
+    const listener = (error: Error): void => {
+      if (source.listeners("error").every((other) => catchers.has(other))) fail(error);
+    };
+    catchers.add(listener);
+    source.on("error", listener);
+    // One source may feed many responses.
+    raw.once("close", () => source.off("error", listener));
+  });
+}
+
+const catchers = new WeakSet();
+
 const isBytes = (part: unknown): part is string | Uint8Array => typeof part === "string" || part instanceof Uint8Array;
 
 /** Fastify answers with the error of a stream until the head has left. A proxy would repeat a request whose connection breaks. */

@@ -222,6 +222,15 @@ export default (async (app, { pool }) => {
   app.post("/no-header", (request) => pool.write(`ann ${String(request.headers["x-key"])}`, () => 1));
   app.post("/promise-inside", (request) => pool.write(request, () => ({ token: Promise.resolve("t") })));
   app.post("/lost-promise", async () => void unlink("/nowhere/old.png"));
+  app.post("/piped-nothing", (_request, reply) => void createReadStream("/nowhere/a.pdf").pipe(reply.raw));
+  app.post<{ Params: { how: "on" | "once" } }>("/piped-or-404/:how", (request, reply) => {
+    const file: EventEmitter & Pick<Readable, "pipe"> = createReadStream("/nowhere/a.pdf");
+    file[request.params.how]("error", () => setImmediate(() => void reply.code(404).send())).pipe(reply.raw);
+  });
+  app.post("/settled-twice", async (request) => {
+    await Promise.allSettled(["settled 1", "settled 2"].map((name) => pool.write(request, add(name))));
+    return "ok";
+  });
   app.post("/lost-stream", async () => void createReadStream("/nowhere/a.pdf"));
   app.get("/nan", (request) => pool.read(request, (db) => db.prepare("select ? as n").all(Number("x"))));
   app.get("/exec", (request) => pool.read(request, (db) => (db.exec("select ?"), "ok")));

@@ -208,6 +208,20 @@ it("a stream of rows is answered with an error, which no proxy repeats, and the 
   expect(logged.filter(({ err }) => err).map(({ place }) => place?.startsWith(APP))).toEqual([true]);
 });
 
+it("a missing file that a handler pipes into its response fails only that request, unless the handler answers", async () => {
+  expect([await post("/piped-or-404/on"), await post("/piped-or-404/once")]).toEqual(["404", "404"]);
+  expect(await post("/piped-nothing")).toBe("500");
+  await until(() => logged.some(({ err }) => err?.message.includes("ENOENT")));
+  expect(logged.find(({ err }) => err)?.place).toContain(placeOf("/piped-nothing", "pipe"));
+});
+
+it("the log names a write that the host has refused, if the handler hides that behind a success", async () => {
+  expect(await post("/settled-twice")).toBe("200");
+  await until(() => logged.some(({ reason }) => reason?.includes("needs a name")));
+  const line = logged.find(({ reason }) => reason?.includes("needs a name"));
+  expect(line?.reason).toContain(placeOf("/settled-twice", "pool.write"));
+});
+
 it("the log names a stream that is longer than its content-length, and none that fits", async () => {
   expect(await post("/sized/6")).toBe("200");
   await post("/sized/5").catch(() => null);
@@ -796,6 +810,7 @@ it.each(["/full-disk", "/lost-stream"])(
     errors.splice(0);
     await post(path).catch(() => undefined);
     await until(() => errors.some((line) => /\(HS_\w+\)/.test(line)));
+    expect(errors.join("\n")).toContain(`in the route at ${placeOf(path, path)}`);
     expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENO(?:ENT|SPC).*\\(HS_APP_CRASHED\\)`));
   },
 );
