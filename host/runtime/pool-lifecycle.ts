@@ -242,7 +242,9 @@ export class PoolLifecycle {
     if (state.type === "open") this.#options.onExecutorLeft(state.executor);
     const waitMs = Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** this.#failures);
     this.#failures += 1;
-    log.error({ pool: this.pool, code: known.code, reason: known.message, waitMs }, "the pool cannot be served here");
+    // A host that stops ends the thread in which the pool still opens.
+    if (!this.#isEnding || state.type === "open")
+      log.error({ pool: this.pool, code: known.code, reason: known.message, waitMs }, "the pool cannot be served here");
     this.#cancelRetry();
     if (!this.#isEnding) this.#cancelRetry = clock.after(waitMs, () => this.#retryNow());
     return known;

@@ -29,10 +29,12 @@ let failing: { readonly name: string; readonly error: HotspareError } | null;
 /** Whether the next created executor never finishes opening. */
 let isSlow: boolean;
 let endExecutor: (executor: PoolExecutor, error: HotspareError) => void;
+let errors: string[];
 let scheduler: PoolScheduler;
 
 beforeEach(() => {
   clock = new HandClock();
+  errors = [];
   [main, threads, failing, isSlow] = [new TestExecutor(), [], null, false];
 });
 
@@ -49,7 +51,7 @@ async function start(ids: readonly string[], withThreads: "threads" | "no thread
     const executor = new TestExecutor();
     if (failing) executor.fails.set(failing.name, failing.error);
     failing = null;
-    if (isSlow) executor.open = () => new Promise(() => undefined);
+    if (isSlow) executor.open = () => new Promise((_opened, reject) => (executor.stop = async () => reject(ended)));
     threads.push(executor);
     return executor;
   };
@@ -60,7 +62,7 @@ async function start(ids: readonly string[], withThreads: "threads" | "no thread
     threads: MAX_THREADS,
     openThread: withThreads === "threads" ? openThread : null,
     clock,
-    log: silentLog,
+    log: { ...silentLog, error: (_, text) => void errors.push(text) },
   });
   await scheduler.open();
   await scheduler.begin();
@@ -121,6 +123,14 @@ test("a standby moves its first pool to a thread at once, while many new pools w
   await settled();
   expect(scheduler.reports(0).map(({ pool }) => pool)).toEqual([A]);
   expect(poolsOf(main)).toEqual([]);
+});
+
+test("a host that stops while its pools still open logs no error", async () => {
+  isSlow = true;
+  await start(["a", "b"]);
+  await scheduler.close();
+  await settled();
+  expect(errors).toEqual([]);
 });
 
 test("a host does not start when its only pool cannot be opened", async () => {
