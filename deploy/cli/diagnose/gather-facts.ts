@@ -1,5 +1,6 @@
 /** Collects all facts for the doctor in a limited time. A failed check is a fact, too. */
 import { statSync } from "node:fs";
+import { dirname } from "node:path";
 import type { Config, ProxyConfig, SecretSource } from "../../../shared/config/settings/config.ts";
 import { filesIn } from "../../../shared/config/acme-of.ts";
 import { TLS_SECTIONS, type TlsSection } from "../../../shared/config/settings/tls-settings.ts";
@@ -8,6 +9,7 @@ import { effectiveConfig } from "../../../shared/live-config/effective-config.ts
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { readSecretEntries, readSecretText } from "../../../shared/config/read-secret.ts";
 import { reasonOf } from "../../../shared/errors.ts";
+import { heirIn } from "../../../shared/vault/folder-owner.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { systemSockets, type NodeSockets } from "../../../shared/net/sockets.ts";
@@ -180,10 +182,23 @@ function secretFacts({ secret }: Config, { env }: CommandContext): SecretFacts {
   const isFile = "file" in secret;
   const source = isFile ? secret.file : secret.env;
   try {
-    return { source, isFile, trouble: null, isKeyInvalid: false, keys: readSecretEntries(secret, env).length };
+    const keys = readSecretEntries(secret, env).length;
+    return {
+      source,
+      isFile,
+      trouble: null,
+      isKeyInvalid: false,
+      keys,
+      ...(isFile && { deniedUser: deniedUserOf(source) }),
+    };
   } catch (error) {
     return { source, isFile, trouble: reasonOf(error), isKeyInvalid: hasText(secret, env), keys: 0 };
   }
+}
+
+function deniedUserOf(file: string): number | undefined {
+  const [user, { uid, mode }] = [heirIn(dirname(file))?.uid, statSync(file)];
+  return uid !== user && (mode & 0o044) === 0 ? user : undefined;
 }
 
 function hasText(secret: SecretSource, env: Env): boolean {

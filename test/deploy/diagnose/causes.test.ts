@@ -398,6 +398,15 @@ test.each([
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(cure);
 });
 
+test.each(["the pool belongs to a server", "the pool belongs to spaces", "this host runs spaces"])(
+  "the cure for the wrong application of a pool is no update: %s",
+  (why) => {
+    const unfit = `The pool's state contains the schema entry a, which this application does not know; ${why}`;
+    const findings = diagnose(facts({ hosts: [primary, { ...standby, report: report({}, { unfit }) }] }));
+    expect(findings.find(({ text }) => text.includes(unfit))?.mend).toContain("a pool with another id");
+  },
+);
+
 test("the cure for an old application names an edited entry first, if that keeps the newer one from serving", () => {
   const { config } = facts();
   const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];

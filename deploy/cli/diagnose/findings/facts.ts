@@ -45,6 +45,8 @@ export interface SecretFacts {
   readonly trouble: string | null;
   /** Whether the trouble is in the keys themselves, and not in the way to them. */
   readonly isKeyInvalid: boolean;
+  /** The owner of its folder, if the doctor can read the file only because it runs as root. */
+  readonly deniedUser?: number | undefined;
   readonly keys: number;
 }
 

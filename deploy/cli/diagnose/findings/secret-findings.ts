@@ -7,11 +7,24 @@ import {
   lastingError,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
+import { commandLine } from "../../terminal/command-line.ts";
 import { refusingBy, secretHolder } from "./trust.ts";
 
 const SUBJECT = "secret";
 
-export function secretFindings(facts: DoctorFacts): readonly FindingLine[] {
+export const secretFindings = (facts: DoctorFacts): readonly FindingLine[] => [
+  ...denied(facts.secret),
+  ...keyFindings(facts),
+];
+
+/** Only a warning, because the nodes may run as root. */
+function denied({ source, deniedUser }: SecretFacts): readonly FindingLine[] {
+  if (deniedUser === undefined) return [];
+  const text = `user ${deniedUser} owns the folder of ${source}, and cannot read that file. Nodes of that user wait for it when they start`;
+  return [warning(SUBJECT, text, `run ${commandLine("chown", String(deniedUser), source)}`)];
+}
+
+function keyFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { source, trouble: reason, keys: count } = facts.secret;
   if (reason !== null) return [lastingError(SUBJECT, reason, mendOf(facts.secret), { states: [trouble.stranger] })];
   const others = refusingBy(facts, "secret").map(({ id }) => id);

@@ -281,6 +281,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
       "correct the rows of this pool; the host tries again by itself. If the entry itself is wrong, correct it, and keep its present text in its `replaces`, because other pools of this application may have run that. Then restart the hosts that have it, one after the other. See docs/upgrade.md, Several pools with one application",
   },
   {
+    unfit: /does not know.*(?:the pool belongs to|this host runs spaces)/,
+    mend: "give the pool the application or server that has made it, with all its schema entries, and restart the host. Another application needs a pool with another id",
+  },
+  {
     unfit: ENTRY_UNKNOWN,
     mend: "update the application on its machine, and restart the host",
     shared:
