@@ -7,7 +7,7 @@ import { Command, CommanderError, type Option } from "commander";
 import { HotspareError, isDenied, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { placeOfCrash } from "../../shared/runtime/application-place.ts";
 import { programVersion } from "../../shared/runtime/program-version.ts";
-import type { CommandContext, CommandEntry } from "./terminal/command.ts";
+import { warnOfHiddenCluster, type CommandContext, type CommandEntry } from "./terminal/command.ts";
 import { safeText } from "./terminal/safe-text.ts";
 
 const ISSUES = "the project's issue tracker";
@@ -22,8 +22,9 @@ export async function runCommandLine(
     const program = await assemble(args, commands, context);
     program.hook("preAction", (_, command) => requireValues(command, args));
     program.hook("preAction", (_, command) => {
-      if (!wantsJson(args))
-        for (const name of repeatedOptions(command, args)) context.warn(`hotspare: only the last ${name} counts`);
+      if (wantsJson(args)) return;
+      for (const name of repeatedOptions(command, args)) context.warn(`hotspare: only the last ${name} counts`);
+      warnOfHiddenCluster(command, context);
     });
     await program.parseAsync(withHome(args, context.env["HOME"]), { from: "user" });
     return 0;

@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFailed, onTestFinished } from "vitest";
+import { INSTALLED } from "../../deploy/cli/terminal/command.ts";
 import { keepFolder } from "../kept-folder.ts";
 import { root } from "../source-code.ts";
 import { until } from "../until.ts";
@@ -102,8 +103,23 @@ describe.skipIf(why !== null)(`docs/install.md${why === null ? "" : ` (${why})`}
     expect(await machine("second").type("echo 'hotspare status' | sudo -u hotspare -s")).toContain("host-a");
     await machine("third").type(`echo 'import { addJob } from "hotspare"; addJob.name;' > /opt/hotspare/app.ts
 sudo -u hotspare node /opt/hotspare/app.ts`);
+    await makeSlips(machine("first"));
   });
 });
+
+/** `init` without its option, a project with a cluster of its own, and a secret that was copied without `chown`. */
+async function makeSlips(machine: PageMachine): Promise<void> {
+  const inProject = (line: string): Promise<string> =>
+    machine.type(`mkdir -p /srv/shop; cd /srv/shop; ${line} 2>&1 || true`);
+  expect(await inProject("sudo -u hotspare hotspare init --yes")).toContain(`Nothing is missing: ${INSTALLED}`);
+  expect(await inProject("hotspare config check")).not.toContain("For the installed cluster");
+  await inProject("hotspare init --yes --config ./hotspare.yaml");
+  expect(await inProject("hotspare config check")).toContain("this uses /srv/shop/hotspare.yaml");
+
+  await machine.type("chown root: /etc/hotspare/cluster.key");
+  const [, cure = "false"] = /run (chown \d+ \S+)/.exec(await inProject(`hotspare doctor --config ${INSTALLED}`)) ?? [];
+  await machine.type(`${cure}\nsudo -u hotspare test -r /etc/hotspare/cluster.key`);
+}
 
 /** Waits until the pool is served, with so many standbys at least. */
 async function settled(machine: PageMachine, standbys: number): Promise<void> {

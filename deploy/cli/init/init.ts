@@ -3,12 +3,13 @@ import { existsSync } from "node:fs";
 import type { Command } from "commander";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { isLoopback } from "../../../shared/net/address.ts";
 import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
 import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
 import {
   INSTALLED,
+  isUsualConfig,
   NEW_CONFIG,
   withConfig,
   withExample,
@@ -40,7 +41,23 @@ export function initCommand(command: Command, context: CommandContext): void {
     withJson(withConfig(command, context, NEW_CONFIG)),
     "hotspare init --yes --config hotspare.yaml",
     "hotspare init --app ./app.ts",
-  ).action(async (options: Options) => run(options, context));
+  ).action(async (options: Options) => {
+    const isInstalled = isUsualConfig(command, context) && meansInstalled(options, context);
+    if (isInstalled && !options.json)
+      context.warn(`init uses ${INSTALLED}. For a second cluster in this folder add --config ./${NEW_CONFIG}`);
+    await run(isInstalled ? { ...options, config: INSTALLED } : options, context);
+  });
+}
+
+/** Members wait for a second `init`, and all commands say so. With other vaults, released scripts expect a new cluster here. */
+function meansInstalled({ config, app }: Options, { env }: CommandContext): boolean {
+  if (app !== undefined || existsSync(config)) return false;
+  try {
+    return loadConfig(INSTALLED, env).vault.members.length > 0;
+  } catch (error) {
+    if (isHotspareError(error)) return false;
+    throw error;
+  }
 }
 
 async function run({ config: file, yes, json, app }: Options, context: CommandContext): Promise<void> {

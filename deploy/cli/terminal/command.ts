@@ -3,8 +3,8 @@
  * `command-table.ts`. A command throws a HotspareError when it fails; only `run-command-line.ts` turns errors into a
  * line and an exit code.
  */
-import { existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { existsSync, realpathSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { InvalidArgumentError, type Command } from "commander";
 import type { Clock } from "../../../shared/clock.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
@@ -85,6 +85,18 @@ function usualConfig(): string {
 export function withConfig(command: Command, { env }: CommandContext, usual = usualConfig()): Command {
   const fallback = env["HOTSPARE_CONFIG"] || usual;
   return command.option("--config <file>", "the configuration (or HOTSPARE_CONFIG)", fallback);
+}
+
+/** Returns whether nobody has named the configuration of the command. */
+export const isUsualConfig = (command: Command, { env }: CommandContext): boolean =>
+  command.getOptionValueSource("config") === "default" && !env["HOTSPARE_CONFIG"];
+
+/** People copy the folder of a project to their servers, with the cluster that `up` has made in it. */
+export function warnOfHiddenCluster(command: Command, context: CommandContext): void {
+  if (!isUsualConfig(command, context)) return;
+  const { config } = command.opts<ConfigOption>();
+  if (existsSync(config) && existsSync(INSTALLED) && realpathSync(config) !== realpathSync(INSTALLED))
+    context.warn(`hotspare: this uses ${resolve(config)}. For the installed cluster add --config ${INSTALLED}`);
 }
 
 /** Adds the option that names one pool. */

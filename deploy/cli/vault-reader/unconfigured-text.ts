@@ -29,7 +29,7 @@ export function unconfiguredAdvice(
     writes === null ? "clients wrote to it" : `${writes} ${writes === 1 ? "write was" : "writes were"} made there`;
   // Without routes of its own it would have those of the pool that serves now, which no configuration may.
   const line = `- { id: ${pool}, ${app === null ? "" : `app: ${JSON.stringify(app)}, `}routes: [{ path: /${pool} }] }`;
-  return `${made}: get the data with ${restore(pool)}, then ${away}; to serve it beside the other pools, add the line \`${line}\` to every copy of the configuration, with a path that is free. The vault does not say what it ran, so first put in the app that it had, or its run and data`;
+  return `${made}: get the data with ${restore(pool)}, then ${away}; to serve it beside the other pools, write its former entry into every copy of the configuration, with a route that is free. For example, if it ran ${app ?? "spaces"}, add the line \`${line}\` to every copy`;
 }
 
 /** Only in a folder can people move the files of a pool. */
