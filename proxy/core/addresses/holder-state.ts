@@ -161,6 +161,8 @@ export interface HolderState {
   readonly answeredMs: number;
   /** Since when it has heard no other proxy; `null`: it hears one. */
   readonly aloneMs: number | null;
+  /** Whether it takes no address for that reason. The others may still hear it, and must not wait for it. */
+  readonly abstains: boolean;
   /** When it last heard another proxy again after it had heard none. */
   readonly joinedMs: number;
   /** Since when `own.routed` has been as it is. */
@@ -204,6 +206,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   rivalMs: Number.NEGATIVE_INFINITY,
   answeredMs: Number.NEGATIVE_INFINITY,
   aloneMs: nowMs,
+  abstains: false,
   joinedMs: nowMs,
   routedMs: nowMs,
   claims: new Map(),

@@ -103,6 +103,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   );
   return {
     ...told,
+    abstains: nowMs - (told.aloneMs ?? nowMs) >= UNROUTED_MS && allowedNow(told, nowMs, rules) !== "all",
     claims,
     announced,
     contested,
@@ -115,8 +116,9 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   };
 }
 
-export const reportOf = ({ own, claims, announced }: HolderState): HolderReport => ({
+export const reportOf = ({ own, abstains, claims, announced }: HolderState): HolderReport => ({
   ...own,
+  ready: own.ready && !abstains,
   claims: [...claims].filter(([address]) => announced.has(address)).map(([address, term]) => ({ address, term })),
 });
 

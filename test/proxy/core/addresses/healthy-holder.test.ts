@@ -132,3 +132,12 @@ it("a holder on a machine that stalls every two minutes loses no address once th
   stall(holder, 400);
   expect(world.takeovers).toHaveLength(1);
 });
+
+it("the other proxies take the address as soon as a holder that cannot hear them has given it up", () => {
+  const world = settled();
+  world.deaf = new Set([FIRST]);
+  world.change(FIRST, { writes: false });
+  while (world.claimants("10.0.0.100").includes(FIRST) && world.nowMs < 70_000) world.run(50);
+  world.run(300);
+  expect(world.layout()).toEqual([[SECOND]]);
+});

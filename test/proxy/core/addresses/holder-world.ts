@@ -56,6 +56,8 @@ export class HolderWorld {
   cut: ReadonlySet<string> = new Set();
   /** Proxies that reach all but one another. */
   apart: ReadonlySet<string> = new Set();
+  /** Proxies that hear nobody, although the others hear them. */
+  deaf: ReadonlySet<string> = new Set();
   /** Each takeover, in order. */
   readonly takeovers: string[] = [];
   readonly ids: readonly NodeId[];
@@ -216,6 +218,7 @@ export class HolderWorld {
     this.#beats = this.#beats.filter(({ atMs }) => atMs > this.nowMs);
     for (const { from, to, report } of due) {
       if (this.cut.has(from) || this.cut.has(to) || (this.apart.has(from) && this.apart.has(to))) continue;
+      if (this.deaf.has(to)) continue;
       const { running, inbox } = this.#of(to);
       if (running === "paused") inbox.push({ from, report });
       else if (running === "yes") this.#tell(to, { type: "beat", from, report });
