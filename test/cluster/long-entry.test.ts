@@ -21,10 +21,10 @@ let nodes: Nodes;
 let versions: Map<string, string>;
 afterEach(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
 
-async function begin(pools: string): Promise<{ readonly writers: Writers; readonly first: string }> {
+async function begin(pools: string, limits = LIMITS): Promise<{ readonly writers: Writers; readonly first: string }> {
   versions = new Map();
   const environment = (id: string) => ({ HOTSPARE_TEST_APP: versions.get(id) ?? "1" });
-  nodes = await Nodes.make({ extra: `${LIMITS}\n${pools}`, placement: { ...ON_LOOPBACK, environment } });
+  nodes = await Nodes.make({ extra: `${limits}\n${pools}`, placement: { ...ON_LOOPBACK, environment } });
   nodes.startAll();
   const first = await nodes.served();
   await settled(2);
@@ -89,6 +89,18 @@ test("failover waits for a long entry", async () => {
   await replaceStandbys(first, "slow");
   await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
   expect(await nodes.command("failover", "--yes")).toMatch(/serves pool main in epoch/);
+});
+
+test("switchover reports the next primary if the old one dies during a long entry", async () => {
+  const { writers, first } = await begin(ONE, LIMITS.replace("1s", "60s"));
+  await writers.stop();
+  await replaceStandbys(first, "slow");
+  await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
+  const moved = nodes.output("switchover");
+  const reports = () => Promise.all(HOSTS.map((id) => nodes.report(id)));
+  await until(async () => (await reports()).some((report) => report?.role === "taking-over"), PATIENCE);
+  await nodes.signal(first, "SIGKILL");
+  expect(await moved).toMatch(/serves pool main in epoch/);
 });
 
 test("a host that dies while it runs a long entry is replaced", async () => {

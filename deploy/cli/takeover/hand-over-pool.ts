@@ -99,8 +99,11 @@ export async function moveToNext(
   try {
     answer = await link.send("handover", node, body, timeoutMs);
   } catch (error) {
-    if (dryRun || !isHotspareError(error) || error.code !== "HS_HANDOVER_REFUSED") throw error;
-    const { fence, change } = await awaitWork(link, { pool, epoch }, null);
+    // A primary may die after it has released the pool, and the move then goes on without it.
+    const isGone = isHotspareError(error) && error.code === "HS_UNREACHABLE";
+    if (dryRun || !isHotspareError(error) || (error.code !== "HS_HANDOVER_REFUSED" && !isGone)) throw error;
+    const goesOn = isGone && isTakenOver(await link.snapshot(), pool);
+    const { fence, change } = await awaitWork(link, { pool, epoch }, goesOn ? clock.monotonicMs() : null);
     if (fence === null || fence.owner === host.id || (to !== null && fence.owner !== to))
       throw change === null ? error : new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change });
     const pauseMs = clock.monotonicMs() - beganMs;
@@ -117,6 +120,9 @@ export async function moveToNext(
   if (fence?.owner === answer.successor) return { from: host.id, answer };
   throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change ?? "" });
 }
+
+const isTakenOver = (snapshot: ClusterSnapshot, pool: PoolId): boolean =>
+  snapshot.hosts.some(({ host }) => poolEntryAt(snapshot, host.id, pool)?.takingOver);
 
 const isInDoubt = (entry: PoolReport | null): boolean =>
   entry !== null && !entry.serving && (entry.takingOver || entry.unfit !== null || entry.schemaProblem !== undefined);
