@@ -32,6 +32,7 @@ interface Judged {
   /** The entries of the state. */
   readonly applied: string;
   readonly writeVersion: number | undefined;
+  readonly epoch: number;
   /** Why the host could not open the pool; `null`: it could. */
   readonly reason: string | null;
 }
@@ -44,6 +45,8 @@ const MAX_TRIAL_MS = 3_600_000;
 const PUBLISHED_PER_MS = (5 * 1024 * 1024) / 1000;
 /** Maximum length of a text in a report, in characters. */
 const MAX_TEXT = 900;
+
+const epochOf = ({ head }: Store): number => head?.fence.epoch ?? 0;
 
 export class SchemaFitness {
   readonly #options: SchemaFitnessOptions;
@@ -79,7 +82,7 @@ export class SchemaFitness {
     const { schema, start, clock } = this.#options;
     const known = this.#judged;
     const isKnown = known?.applied === String(store.schema) && known.writeVersion === store.head?.writeVersion;
-    if (isKnown && clock.monotonicMs() < this.#nextTrialMs) return known.reason;
+    if (isKnown && clock.monotonicMs() < this.#nextTrialMs && !this.#isOutdated(known, store)) return known.reason;
     if (!isKnown) this.stop();
     try {
       const missing = store.pendingSchema(schema);
@@ -96,6 +99,11 @@ export class SchemaFitness {
     } catch (error) {
       return this.#remember(store, this.reasonOf(error));
     }
+  }
+
+  /** A whole term without the entries may be that of a host on which they failed, with rows that came after this trial. */
+  #isOutdated({ reason, epoch }: Judged, store: Store): boolean {
+    return reason === null && Number.isFinite(this.#nextTrialMs) && epochOf(store) > epoch + 1;
   }
 
   /** The host runs the entries now. Call `failed` if it does not get to their end. */
@@ -175,7 +183,12 @@ export class SchemaFitness {
   }
 
   #remember(store: Store, reason: string | null): string | null {
-    this.#judged = { applied: String(store.schema), writeVersion: store.head?.writeVersion, reason };
+    this.#judged = {
+      applied: String(store.schema),
+      writeVersion: store.head?.writeVersion,
+      epoch: epochOf(store),
+      reason,
+    };
     return reason;
   }
 }

@@ -1,6 +1,6 @@
 /** What a host says of schema entries that it tries, runs, or cannot try. The schema process does as the test says. */
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { EntryRoom } from "../../../host/replica/entry-room.ts";
 import { SchemaFitness } from "../../../host/replica/schema-fitness.ts";
 import { SchemaWork } from "../../../host/replica/schema-work.ts";
@@ -71,6 +71,18 @@ test("a standby is ready only after the first trial of its schema entries, and r
   asked[1]?.resolve(DONE);
   await settled();
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
+});
+
+test("a standby repeats its trial at once if another host has taken the pool and given it back", async () => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  const trialsIn = async (epoch: number): Promise<number> => {
+    vi.spyOn(store, "head", "get").mockReturnValue({ writeVersion: 2, lsn: 1, fence: { epoch } } as never);
+    fitness.judge(store);
+    asked.at(-1)?.resolve(DONE);
+    await settled();
+    return asked.length;
+  };
+  expect([await trialsIn(1), await trialsIn(2), await trialsIn(3), await trialsIn(3)]).toEqual([1, 1, 2, 2]);
 });
 
 test("a host whose entries were interrupted keeps what it knew of them, and tries them again", async () => {
