@@ -139,7 +139,8 @@ function strangerRemark(strangers: readonly MemberState[], here: string): Member
 
 const OR_ADD_CA = "or, if it is still valid, add its CA to tls.control.ca of the others: nodes apply it within seconds";
 
-function mendHere(kind: Distrust | null | undefined, [first]: readonly MemberState[], here: string): string {
+function mendHere(kind: Distrust | null | undefined, strangers: readonly MemberState[], here: string): string {
+  const [first] = strangers;
   switch (kind) {
     case "unreadable":
       return `give ${here} the secret of the other machines, where its nodes and commands can read it`;
@@ -150,6 +151,8 @@ function mendHere(kind: Distrust | null | undefined, [first]: readonly MemberSta
     case "refused":
       return `renew the certificate of ${here}, ${OR_ADD_CA}`;
     case "certificate":
+      if (strangers.every(({ problem }) => /expired/i.test(problem ?? "")))
+        return `renew the files of tls.control for ${strangers.map(({ id }) => id).join(" and ")}. If they are valid, check the clock and the CA of ${here}`;
       return `check the clock, the CA and the certificate of ${here} first, then those of the members`;
     default:
       return `if tls.control was added or removed, restart the member of the vault on each machine, such as hotspare-member@${first?.id}. Otherwise check that tls.control in the configuration of ${here} is the same as on the other machines`;

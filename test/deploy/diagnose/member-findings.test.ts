@@ -44,6 +44,12 @@ describe("the doctor, about the members of the vault", () => {
     expect(found?.mend).toMatch(/^check the network of this machine first: .*, start hotspare member --id host-b/);
   });
 
+  it("sends people to the members whose certificates have expired", () => {
+    const expired = { problem: "certificate has expired" };
+    const members = [member("host-a"), member("host-b", "silent", expired), member("proxy-3", "silent", expired)];
+    expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^renew .* for host-b and proxy-3\./);
+  });
+
   it("suspects it, too, if a firewall lets no answer of the others through", () => {
     const late = { problem: "no welcome within 3000 ms" };
     const members = [member("host-a"), member("host-b", "silent", late), member("proxy-3", "silent", late)];
