@@ -2,7 +2,7 @@
  * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. It
  * reads the source, so that the results stay as they are. In doubt it finds nothing.
  */
-import { sourceAt } from "./source-text.ts";
+import { fieldOfAwaited, sourceAt } from "./source-text.ts";
 
 export interface MissedValue {
   readonly place: string;
@@ -102,7 +102,7 @@ function takenAt(place: string) {
       place: place.replace(/(?::\d+)+$/, `:${line + at}`),
     }));
   const [, name, list = "", first, listOfFirst = ""] = TAKEN.exec(lines[0]?.text ?? "") ?? [];
-  return { lines, name, first, fields: namesIn(list), fieldsOfFirst: namesIn(listOfFirst) };
+  return { lines, name, first, fields: namesIn(fieldOfAwaited(place) ?? list), fieldsOfFirst: namesIn(listOfFirst) };
 }
 
 const namesIn = (list: string): readonly string[] => list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "");

@@ -27,26 +27,41 @@ export function placeOfProperty(place: string, name: string): string {
 }
 
 /** A call of `prepare` that is a whole statement, so that nothing can run what it returns. */
-const LONE_PREPARE = /[{;}]\s*\w+\.prepare\(\s*,?\s*\)(?!\s*[.?[])/;
-const NAMED_PREPARE = /\b(?:const|let) (\w+)\s*=\s*\w+\.prepare\(\s*,?\s*\)(?!\s*[.?[])/g;
-const UNCALLED = /[{;}]\s*\w+(?:\.prepare\(\s*,?\s*\))?\s*\.run\s*[;}]/;
+const LONE_PREPARE = /[{;}]\s*\w+\.prepare\([^()]*\)(?!\s*[.?[])/;
+const NAMED_PREPARE = /\b(?:const|let) (\w+)\s*=\s*\w+\.prepare\([^()]*\)(?!\s*[.?[])/g;
+const UNCALLED = /[{;}]\s*\w+(?:\.prepare\([^()]*\))?\s*\.run\s*[;}]/;
 
 /** Returns whether the text of a function prepares a statement and drops it. */
 export function dropsStatement(source: string): boolean {
   const code = source.replaceAll(TEXT_OR_COMMENT, " ");
   const isUnused = ([, name]: RegExpExecArray): boolean =>
-    code.split(/\W+/).filter((word) => word === name).length === 1;
+    code.split(/\.\w+|\W/).filter((word) => word === name).length === 1;
   return LONE_PREPARE.test(code) || UNCALLED.test(code) || [...code.matchAll(NAMED_PREPARE)].some(isUnused);
+}
+
+/** Returns the file of a place with spaces for its texts and comments, and where the place is in it. */
+function codeAt(place: string): { readonly bare: string; readonly at: number } {
+  const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];
+  const source = sourceAt(place);
+  if (line === undefined || column === undefined || source.length > MAX_LETTERS) return { bare: "", at: 0 };
+  const at = source.split("\n", line - 1).reduce((sum, text) => sum + text.length + 1, column - 1);
+  return { bare: source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)), at };
+}
+
+/** Returns `field` for a call in `(await call(…)).field`; otherwise `null`. */
+export function fieldOfAwaited(place: string): string | null {
+  const { bare, at } = codeAt(place);
+  if (!/[^\w$>)\]]\(\s*await [\w.]*$/.test(bare.slice(0, at))) return null;
+  const call = bare.slice(at);
+  let depth = 0;
+  const end = [...call.matchAll(/[()]/g)].find(([bracket]) => (depth += bracket === "(" ? 1 : -1) === 0);
+  return (end && /^\)\s*\)\??\.(\w+)/.exec(call.slice(end.index))?.[1]) ?? null;
 }
 
 /** Returns the code that would have run after the place, up to the end of its function and without inner functions. */
 export function restOfFunction(place: string): string {
-  const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];
-  if (line === undefined || column === undefined) return "";
-  const source = sourceAt(place);
-  if (source.length > MAX_LETTERS) return "";
-  const at = source.split("\n", line - 1).reduce((sum, text) => sum + text.length + 1, column - 1);
-  const code = flattened(source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)));
+  const { bare, at } = codeAt(place);
+  const code = flattened(bare);
   const before = withoutBlocks(code.slice(0, at));
   // What follows an arrow function without a block belongs to another function.
   if (before.split(/[{;]/).at(-1)?.includes("=>")) return "";

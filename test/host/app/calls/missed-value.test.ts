@@ -41,3 +41,19 @@ it("a route may take a column named value from the first row of a read", () => {
   writeFileSync(file, "const [{ value }] = await pool.read(request, all);");
   expect(missedInRead(`${file}:1:27`, [{ value: 1 }])).toBeNull();
 });
+
+it.each([
+  ['const id = (await pool.write(request, (db) => db.prepare("insert :)").run(1))).lastInsertRowid;', true],
+  ["return (\n  await pool.write(request, (db) => {\n    return add(db);\n  })\n).lastInsertRowid;", true],
+  ["const id = (await pool.write(request, add)).value.lastInsertRowid;", false],
+  ["const id = unwrap(await pool.write(request, add)).lastInsertRowid;", false],
+  ["return (await pool.read(request, add)).value;", true],
+  ["return (await pool.read(request, add)).lastInsertRowid;", false],
+])("the host names a field that is taken without a variable in %j: %s", (source, isNamed) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, source);
+  const before = source.slice(0, source.search(/write|read/)).split("\n");
+  const place = `${file}:${before.length}:${before.at(-1)!.length + 1}`;
+  const find = source.includes("write") ? missedInWrite : missedInRead;
+  expect(find(place, { lastInsertRowid: 1 }) !== null).toBe(isNamed);
+});

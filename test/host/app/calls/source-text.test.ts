@@ -48,6 +48,9 @@ it.each([
   ['(db) => { // db.prepare("a");\n }', false],
   ['(db) => { const add = db.prepare("insert"); }', true],
   ['(db) => { const add = db.prepare("insert"); add.run; }', true],
+  ["(db) => { db.prepare(INSERT); }", true],
+  ["(db) => { const add = db.prepare(queries.add); }", true],
+  ["(db) => { db.prepare(INSERT).run(1); }", false],
   ['(db) => { const done = db.prepare("insert").run(); }', false],
 ])("a dropped statement in %j: %s", (source, expected) => expect(dropsStatement(source)).toBe(expected));
 
