@@ -36,6 +36,8 @@ interface Run {
   readonly endedMs: number | null;
   /** Why it failed, or the run before it if it still runs; `null`: it did not. */
   readonly failure: string | null;
+  /** How many checks in a row have failed. */
+  readonly failedChecks: number;
   /** The command knows that the address leads to another proxy. */
   readonly isElsewhere: boolean;
 }
@@ -46,6 +48,8 @@ const AGAIN_MS = 10_000;
 const TRIED_MS = 600_000;
 /** Until a holder asks again where its address leads. */
 const CHECKED_MS = 120_000;
+/** A router that does not answer once must move no address. A machine that has lost the address fails each check. */
+const MAX_FAILED_CHECKS = 3;
 /** A router may apply the move of the last holder long after its command was ended. */
 const FIRST_CHECK_MS = 15_000;
 /** So long the next holder may be moving an address. A proxy that still has it then has found no successor. */
@@ -104,6 +108,7 @@ export class AddressCommands {
     if (!isHolder) return last.purpose !== "try" || agoMs >= TRIED_MS ? "try" : null;
     if (last.purpose === "try" || last.round !== round) return "move";
     if (last.isElsewhere) return "repeat";
+    if (last.failedChecks > 0) return agoMs >= AGAIN_MS ? "check" : null;
     // Another proxy may have run its command at the same time, and ended later. It has ended by now.
     if (last.purpose === "move") return agoMs >= LIMIT_MS ? "repeat" : null;
     return agoMs >= (last.purpose === "repeat" ? FIRST_CHECK_MS : CHECKED_MS) ? "check" : null;
@@ -116,8 +121,8 @@ export class AddressCommands {
   ): Promise<void> {
     const { self, clock, env, file, onAnswer } = this.#options;
     // A command that has failed counts as failing until it succeeds. Otherwise each new attempt would look like a repair.
-    const before = this.#runs.get(address)?.failure ?? null;
-    this.#runs.set(address, { ...run, endedMs: null, failure: before, isElsewhere: false });
+    const before = this.#runs.get(address) ?? { failure: null, failedChecks: 0 };
+    this.#runs.set(address, { ...before, ...run, endedMs: null, isElsewhere: false });
     const folder = dirname(file);
     const command: CommandLine = [
       program.startsWith(".") ? resolve(folder, program) : program,
@@ -136,10 +141,11 @@ export class AddressCommands {
       runCommand({ command, folder, env, input: "", clock, limitMs: LIMIT_MS, signal }),
     );
     if (!this.#runs.has(address)) return;
-    // A holder whose command cannot say where the address leads still has it.
-    const failure = outcome.type === "failed" && run.purpose !== "check" ? failureText(outcome) : null;
+    const failedChecks = outcome.type === "failed" && run.purpose === "check" ? before.failedChecks + 1 : 0;
+    const counts = run.purpose !== "check" || failedChecks >= MAX_FAILED_CHECKS;
+    const failure = outcome.type === "failed" && counts ? failureText(outcome) : null;
     const isElsewhere = run.purpose === "check" && outcome.type === "done" && ELSEWHERE.test(outcome.output);
-    this.#runs.set(address, { ...run, endedMs: clock.monotonicMs(), failure, isElsewhere });
+    this.#runs.set(address, { ...run, endedMs: clock.monotonicMs(), failure, failedChecks, isElsewhere });
     onAnswer();
   }
 }

@@ -146,3 +146,18 @@ it("a holder that has found no successor looks after its address again", async (
   tell("share");
   expect(commands.isMoving).toBe(true);
 });
+
+it("a holder whose dry run fails three times in a row reports that, so that another proxy takes the address", async () => {
+  await says("hold", "held");
+  await nextAfter(11_000);
+  writeFileSync(join(folder, "broken"), "");
+  const states: unknown[] = [];
+  for (const ms of [16_000, 11_000, 11_000]) {
+    await nextAfter(ms);
+    states.push(commands.states().get(IP));
+  }
+  expect(states).toEqual(["held", "held", "failed:it ended with exit code 3: no right"]);
+  rmSync(join(folder, "broken"));
+  await nextAfter(11_000);
+  expect(commands.states().get(IP)).toBe("held");
+});
