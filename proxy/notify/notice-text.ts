@@ -64,4 +64,5 @@ function partOf(entry: NoticeEntry): string {
 /** Texts may come from operators and programs. */
 // oxlint-disable-next-line no-control-regex -- they are what is looked for
 const lineOf = (text: string): string => text.replaceAll(/[\u0000-\u001F\u007F\u0085\u2028\u2029]+/g, " ");
-const cut = (text: string, length: number): string => (text.length > length ? `${text.slice(0, length - 1)}…` : text);
+export const cut = (text: string, length: number): string =>
+  text.length > length ? `${text.slice(0, length - 1)}…` : text;

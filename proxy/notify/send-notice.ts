@@ -5,7 +5,7 @@ import { withDeadline } from "../../shared/deadline.ts";
 import { reasonOf } from "../../shared/errors.ts";
 import { sha256 } from "../../shared/hash.ts";
 import { callUrl } from "../../shared/net/call-url.ts";
-import type { NoticeText } from "./notice-text.ts";
+import { cut, type NoticeText } from "./notice-text.ts";
 import { sendMail, unescaped } from "./send-mail.ts";
 
 /** Returns why it failed, without secrets; `null`: it was taken. Never rejects, and ends in time. */
@@ -68,8 +68,7 @@ async function send(way: NotifyConfig, text: NoticeText, signal: AbortSignal): P
 
 /** Keeps names in the texts of programs and operators from calling everybody in a chat. */
 const chatText = (text: string): string =>
-  text
-    .slice(0, MAX_CHAT)
+  cut(text, MAX_CHAT)
     .replaceAll(/<(?=[!@#])/g, "< ")
     .replaceAll(/@(?=(?:all|channel|everyone|here)\b)/g, "@ ");
 

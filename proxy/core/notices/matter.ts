@@ -70,7 +70,8 @@ export const hasHappened = (notice: Notice, places: readonly string[], nowMs: nu
 export function observe(before: Matters, found: readonly Notice[], isMoving: boolean, nowMs: number): Matters {
   const after = new Map(before);
   for (const [about, matter] of before) {
-    if (matter.goneMs === null && !isMoving) after.set(about, { ...matter, goneMs: nowMs });
+    const isReplaced = found.some(({ kind }) => kind !== undefined && kind === matter.notice.kind);
+    if (matter.goneMs === null && (!isMoving || isReplaced)) after.set(about, { ...matter, goneMs: nowMs });
   }
   for (const notice of found) {
     const known = before.get(notice.about);
@@ -83,9 +84,10 @@ export function observe(before: Matters, found: readonly Notice[], isMoving: boo
 
 /** Otherwise nobody would be told of a pool that stays down while others come and go, or while the reason changes. */
 function beginOf({ kind }: Notice, before: Matters, nowMs: number): number {
-  const untold = [...before.values()].filter(
-    (one) => kind !== undefined && one.notice.kind === kind && isThere(one, nowMs) && one.due.size === 0,
-  );
+  const same = [...before.values()].filter((one) => kind !== undefined && one.notice.kind === kind);
+  // Of the headlines that one trouble has had since its begin, people hear one.
+  const told = new Set(same.flatMap(({ due, sinceMs }) => (due.size > 0 ? [sinceMs] : [])));
+  const untold = same.filter((one) => isThere(one, nowMs) && !told.has(one.sinceMs));
   return Math.min(nowMs, ...untold.map(({ sinceMs }) => sinceMs));
 }
 

@@ -172,6 +172,17 @@ describe("two proxies", () => {
     expect(site.told).toContain("over: pool 14 is down.");
   });
 
+  it.each([true, false])("tell once of 99 new pools that are served one by one (hosts take over: %s)", (isMoving) => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.isMoving = isMoving;
+    for (let left = 99; left > 0; left -= 1) {
+      site.found = [{ ...notice(`${left} pools are down.`), kind: "outage" }];
+      site.run(1);
+    }
+    Object.assign(site, { found: [], isMoving: false });
+    expect(site.run(900).told).toEqual(["begun: 39 pools are down.", "over: 39 pools are down."]);
+  });
+
   it("take a short gap of another pool for no outage that goes on", () => {
     const site = new Site("proxy-1", "proxy-2");
     site.found = [{ ...DOWN, kind: "outage" }];
