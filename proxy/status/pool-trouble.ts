@@ -2,10 +2,12 @@
 import { maintenanceAt } from "../../shared/formats/revisions/decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { quorumOf } from "../core/failover/decide-takeover.ts";
-import type { PoolView } from "../core/failover/pool-view.ts";
+import { poolReportOf, type PoolView } from "../core/failover/pool-view.ts";
 import { judgePrimary } from "../core/failover/primary-opinion.ts";
 import { poolInputs } from "../core/failover/takeover-permission.ts";
 import { peerOpinionsOf, type ProxyState, type Rules } from "../core/step.ts";
+
+export const SERVED_LAST = "served it last";
 
 export interface PoolTrouble {
   readonly text: string;
@@ -33,15 +35,20 @@ export function poolTrouble(
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
-  const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view)}` : "";
+  const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view, state)}` : "";
   const lacks = able ? "which is enough for a takeover" : "but no host can take over now";
   const outlook = inFavour < needed ? `and a takeover needs ${needed}` : lacks;
   return { text: `${incident.cause}: ${agree}, ${outlook}${last}`, awaits: null };
 }
 
 /** The owner of the newest fence may have failed before it served, as at a schema entry. */
-const deedOf = ({ claim, fence }: PoolView): string =>
-  claim === null || claim.fence.id === fence?.id ? "served it last" : "was the last to begin a takeover";
+function deedOf({ pool, claim, fence }: PoolView, { hosts }: ProxyState): string {
+  const report = hosts.get(fence?.owner as NodeId)?.report;
+  // A proxy that knows no claim may have started after the last one, or the pool is new.
+  const isFirst = report && report.body.bootId === fence?.bootId && poolReportOf(report.body, pool)?.takingOver;
+  const hasServed = claim === null ? !isFirst : claim.fence.id === fence?.id;
+  return hasServed ? SERVED_LAST : "was the last to begin a takeover";
+}
 
 function keptText(pool: PoolId, able: boolean): string {
   const way = able ? `; hotspare failover --pool ${pool} lets one do so` : ", and none could now";
@@ -70,7 +77,7 @@ function awaitedHost(
   const { fence, pool } = view;
   const { decisions } = state;
   if (fence === null) return { text: "no host that answers knows yet which one served it last", awaits: null };
-  const awaited = `it waits for ${fence.owner}, which ${deedOf(view)}, in epoch ${fence.epoch}`;
+  const awaited = `it waits for ${fence.owner}, which ${deedOf(view, state)}, in epoch ${fence.epoch}`;
   const says = (text: string): PoolTrouble => ({ text: `${awaited}${text}`, awaits: fence.owner });
   if (kept !== null) return says(`. ${kept}`);
   const peers = peerOpinionsOf(state, nowMs, rules);

@@ -10,6 +10,7 @@ import { FAILS_WRITES, HANGS, STARTS_LONG } from "../../../shared/wire/program-r
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { isBehind } from "../../../shared/wire/stranded.ts";
 import { isSealedByCopy } from "../../../shared/formats/revisions/pool-decisions.ts";
+import { SERVED_LAST } from "../pool-trouble.ts";
 
 const SUBJECT = "pools";
 
@@ -160,8 +161,10 @@ export function unserved(
   const left = hosts.filter((host) => !isSilent(host) && !isOffline(host)).length;
   const all = waiting.length === pools.filter(isActive).length;
   const awaited =
-    waiting.flatMap(({ id, awaits = null }) =>
-      awaits === null ? [] : [`${id} waits for ${awaits}, which served it last. `],
+    waiting.flatMap(({ id, awaits = null, trouble: why }) =>
+      awaits === null
+        ? []
+        : [`${id} waits for ${awaits}${why?.includes(SERVED_LAST) ? `, which ${SERVED_LAST}` : ""}. `],
     )[0] ?? "";
   const isVaultOld = hosts.some(({ alarms }) => alarms.some(isBehind));
   const saved = isVaultOld

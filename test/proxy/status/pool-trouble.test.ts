@@ -90,3 +90,8 @@ test("the status does not say that a host served a pool which it only began to t
     for (const host of [B, C, A]) world.heard(host, report(host, { fence: newest, unfit: "its entry failed" }));
   expect(statusOf(world).pools[0]?.trouble).toMatch(/host-b,? (?:which )?was the last to begin a takeover/);
 });
+
+test("a new pool that its first host takes over has not been served", () => {
+  const world = new World().heard(A, report(A, { role: "taking-over", takingOver: true, fence: fence(A, 1) }));
+  expect(statusOf(world).pools[0]?.trouble).toContain("host-a, which was the last to begin a takeover");
+});
