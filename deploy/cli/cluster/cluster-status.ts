@@ -123,7 +123,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
         ...told,
         id,
         ...(view
-          ? { health: "up", agrees: sameView(view, chosen), reason }
+          ? { health: "up", agrees: sameView(view, withPoolsOf(views, chosen)), reason }
           : heardOf(id, chosen, reason ?? "", hidden.has(id) || isUntrusted)),
         ...(moved.has(id) && { health: "up" }),
         differs: differenceText(seen, chosen),
@@ -260,6 +260,12 @@ async function askProxy(
   const reason = found === cluster ? `it is ${self}` : `it is a proxy of the cluster ${found}`;
   return { view: null, reason: `${formatAddress(address)}: ${reason}` };
 }
+
+/** Leaves out pools that these proxies have only heard of: the proxy that has such a pool is the one that disagrees. */
+const withPoolsOf = (views: readonly View[], merged: View): View => ({
+  ...merged,
+  pools: merged.pools.filter(({ id }) => views.some(({ pools }) => pools.some((pool) => pool.id === id))),
+});
 
 function sameView(one: View, other: View): boolean {
   const essence = ({ pools, hosts }: View): string =>

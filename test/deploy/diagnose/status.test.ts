@@ -383,6 +383,7 @@ describe("status", () => {
     expect(out).toMatch(/^main +serving (?!.*only)/m);
     expect(out).toMatch(/^renamed +waiting .* only proxy-2 has it/m);
     expect(code).toBe(69);
+    expect(out).toMatch(/^proxy-1 +up +yes/m);
   });
 
   test("shows each pool as the proxy with its newest epoch sees it, whatever other pools that one knows", async () => {
