@@ -7,6 +7,7 @@ import { HotspareError } from "../../shared/errors.ts";
 import { exitDespiteThreads } from "../../shared/runtime/kill-self.ts";
 import { keepReloadSignal } from "../../shared/runtime/reload-signal.ts";
 import { requireSqlite } from "../../shared/runtime/system-sqlite.ts";
+import { isForgiven } from "../../shared/runtime/timer-slips.ts";
 import { limitV8YoungGeneration } from "../../shared/runtime/v8-heap.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { systemRandom } from "../../shared/random.ts";
@@ -57,7 +58,9 @@ if (NODE_COMMANDS.has(args[0])) {
   limitV8YoungGeneration();
 }
 const isBusy = exitDespiteThreads();
-process.on("uncaughtException", (error) => process.exit(reportFailure(error, args, context)));
+process.on("uncaughtException", (error) => {
+  if (!isForgiven(error)) process.exit(reportFailure(error, args, context));
+});
 for (const stream of [process.stdout, process.stderr]) stream.on("error", endOfReader);
 
 refuseOldNode();

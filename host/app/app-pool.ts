@@ -256,7 +256,9 @@ export class AppPool implements Pool {
   }
 
   #requireScope(request: FastifyRequest | undefined): RequestScope {
-    const scope = request === undefined ? null : this.scopeOf(request);
+    if (request === undefined)
+      throw misuse("the first argument must be a request of this server, or a string such as a key. It is undefined");
+    const scope = this.scopeOf(request);
     if (scope === null) throw misuse("the first argument must be a request of this server or a string");
     return scope;
   }

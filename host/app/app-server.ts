@@ -130,10 +130,11 @@ export class AppServer {
     });
     // A write runs in its batch, which another request may have begun.
     answerWhenBusy(() => (CheckedDbs.present ?? PoolCalls.present)?.request ?? null);
-    if (isOfUser) blameApplication(() => PoolCalls.present);
     const writerOf = (request: FastifyRequest): RequestScope | null =>
       SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
     if (isOfUser) {
+      blameApplication(() => PoolCalls.present);
+      PoolCalls.forgiveTimers();
       watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
       watchLostParts(server.fastify, (part, request) => slips.lost(part, pool.scopeOf(request)?.calls, request));
       watchSilentRoutes(server.fastify, { clock, isHeld }, (by, request) => {

@@ -144,6 +144,10 @@ export function abortedPlaces(error: unknown): readonly string[] {
   return places.some(isOwn) ? [] : places.filter((place) => !isLibrary(place));
 }
 
+/** Returns whether a timer of the application has thrown, and the whole stack shows that no function of Hotspare was cut short. */
+export const isOfOwnTimer = (error: Error): boolean =>
+  abortedPlaces(error).length > 0 && /\(node:internal\/timers:\d+:\d+\)$/.test(error.stack ?? "");
+
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {
   const trace: CallTrace = {};

@@ -24,6 +24,7 @@ import {
   SOCKET_UNAWAITED,
   STEP_RENAMED,
   SLIP_WAITED,
+  TIMER_FAILED,
   VALUE_MISSED,
   VALUES_MISSING,
   WRITE_KEYLESS,
@@ -103,6 +104,9 @@ function summaryOf(line: string, node: string): LogSummary | null {
   const gap = event === "pool" ? summarizeGap(fields) : null;
   if (gap !== null) return gap;
   const change = summarizeEvent({ ...fields, type: event, verdict: { type: verdict, reason } });
+  // Each proxy finds the end at another moment.
+  if (change && event === "attention")
+    return { ...change, lasting: { of: text(fields["headline"]), over: fields["isOver"] === true } };
   if (change !== undefined) return change && { ...change, text: `${change.text}${earlier(fields)}` };
   const known = SENTENCES.get(String(msg));
   if (known) return known({ ...fields, node });
@@ -239,7 +243,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       const { call, method } = fields;
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
-        return mistake(`${text(call)} failed, and no \`catch\` handles that`, fields);
+        return mistake(`${prefixOf(fields["request"])}${text(call)} failed, and no \`catch\` handles that`, fields);
       if (call === OWN_CODE)
         return typeof fields["route"] === "string"
           ? mistake(`${requestOf(fields)}: an async function without \`await\` failed in the route`, {
@@ -254,6 +258,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
         );
       return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
+    [TIMER_FAILED]: (fields) =>
+      mistake(`${prefixOf("method" in fields ? requestOf(fields) : fields["request"])}a timer failed`, fields),
     [SLIP_INSIDE]: (fields) =>
       mistake(`${prefixOf(fields["request"])}an async function inside a write or read failed`, fields),
     [THREAD_BUSY]: (fields) =>
@@ -280,12 +286,16 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
     [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),
     [LISTENER_FAILED]: (fields) =>
-      mistake(`the listener of ${text(fields["of"] ?? "pool")}.on("${text(fields["event"])}") failed`, fields),
+      mistake(
+        `${prefixOf(fields["request"])}the listener of ${text(fields["of"] ?? "pool")}.on("${text(fields["event"])}") failed`,
+        fields,
+      ),
     [PROMISE_SENT]: (fields) => mistake(`${requestOf(fields)}: an \`await\` is missing in the route`, fields),
     [ROUTE_SILENT]: (fields) => mistake(`${requestOf(fields)} gets no response from the route`, fields),
     [VALUE_MISSED]: (fields) => mistake(`${prefixOf(fields["request"])}the result of the pool is misread`, fields),
     [JSON_EMPTY]: (fields) => mistake(`${prefixOf(fields["request"])}a result loses its content`, fields),
-    [SOCKET_UNAWAITED]: (fields) => mistake(`a listener of a WebSocket did not await ${text(fields["call"])}`, fields),
+    [SOCKET_UNAWAITED]: (fields) =>
+      mistake(`${prefixOf(fields["request"])}a listener of a WebSocket did not await ${text(fields["call"])}`, fields),
     [OBJECT_IN_TEXT]: (fields) => mistake(OBJECT_IN_TEXT, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),

@@ -5,6 +5,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { noteCaller, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
+import { forgiveTimerSlips } from "../../../shared/runtime/timer-slips.ts";
 import { forgiveOwnErrors, noteFailure, type FailureOwner } from "./unhandled-failures.ts";
 
 /** A call that was not awaited. */
@@ -57,6 +58,7 @@ export interface PoolCallsOptions {
 
 /** Stands for the call if the application itself has thrown. */
 export const OWN_CODE = "an async function";
+export const OWN_TIMER = "the callback of a timer";
 
 /** So many calls are remembered whose results nobody has used yet. */
 const MAX_UNUSED = 100;
@@ -96,11 +98,21 @@ export class PoolCalls {
   }
 
   /** A helper without `await` may throw an error of its own, before or after its write. */
-  static readonly #presentOwner = (): FailureOwner | undefined => {
+  static readonly #presentOwner = (call = OWN_CODE): FailureOwner | undefined => {
     const calls = storage.getStore();
     if (calls?.forgives !== true) return undefined;
-    return calls.#ownerOf({ call: OWN_CODE, trace: null, isOwn: false, step: steps.getStore() }, null);
+    return calls.#ownerOf({ call, trace: null, isOwn: false, step: steps.getStore() }, null);
   };
+
+  /** From now on a slip in a timer counts like one in an `async` function that nobody awaits. */
+  static forgiveTimers(): void {
+    forgiveTimerSlips(() => {
+      const owner = PoolCalls.#presentOwner(OWN_TIMER);
+      // An owner tells its failures apart by their promises.
+      const key = Promise.resolve();
+      return owner === undefined ? null : (error) => owner.unhandled(key, error);
+    });
+  }
 
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
   static apart<Result>(run: () => Result): Result {

@@ -5,7 +5,7 @@ import type { Log } from "../../../shared/log.ts";
 import { nearestPlace, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
-import type { PoolCalls, Slip } from "./pool-calls.ts";
+import { OWN_TIMER, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
 import type { MissedValue } from "./missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
@@ -17,6 +17,7 @@ export const SLIP_FAILED = "an await is missing: a call of the pool failed, and 
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
+export const TIMER_FAILED = "a timer of the application failed";
 export const LISTENER_FAILED = "a listener of the application failed";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const JOB_DROPPED = "a job of the application was not added";
@@ -65,10 +66,11 @@ export class SlipLog {
     this.#log = log;
   }
 
-  /** `request`: `null` for a timer, a listener or a WebSocket. */
-  failed({ call, place, failure, isAwaited }: Slip, request: FastifyRequest | null): void {
-    const route = place === null && request !== null ? placeOfRoute(request) : undefined;
-    this.#log.error({ err: failure?.error, call, place, route, isAwaited, ...fieldsOf(request) }, SLIP_FAILED);
+  /** `request`: a text for a WebSocket; `null` for a timer or a listener. */
+  failed({ call, place, failure, isAwaited }: Slip, request: FastifyRequest | string | null): void {
+    const route = place === null && request !== null && typeof request === "object" ? placeOfRoute(request) : undefined;
+    const fields = { err: failure?.error, call, place, route, isAwaited, ...fieldsOf(request) };
+    this.#log.error(fields, call === OWN_TIMER ? TIMER_FAILED : SLIP_FAILED);
   }
 
   /** `request`: method and path; `null`: none. */
@@ -77,8 +79,8 @@ export class SlipLog {
   }
 
   /** A listener of a WebSocket has thrown. */
-  listener(error: unknown, event: string): void {
-    this.#log.error({ err: error, of: "socket", event, place: nearestPlace(error) }, LISTENER_FAILED);
+  listener(error: unknown, event: string, request: string): void {
+    this.#log.error({ err: error, of: "socket", event, request, place: nearestPlace(error) }, LISTENER_FAILED);
   }
 
   /** The application may have wanted the answer to be first, so this is no error. */
@@ -188,8 +190,8 @@ export class SlipLog {
   }
 
   /** A listener of a WebSocket has not used the result of a call. */
-  unawaited({ call, place }: Slip): void {
-    if (this.#isNew(place)) this.#log.warn({ call, place }, SOCKET_UNAWAITED);
+  unawaited({ call, place }: Slip, request: string): void {
+    if (this.#isNew(place)) this.#log.warn({ call, place, request }, SOCKET_UNAWAITED);
   }
 
   objectText(reason: string, place: string | null): void {
@@ -214,7 +216,8 @@ export class SlipLog {
   }
 }
 
-const fieldsOf = (request: FastifyRequest | null): object =>
-  request === null
-    ? {}
-    : { method: request.method, path: request.originalUrl, requestId: request.headers[REQUEST_HEADER] };
+function fieldsOf(request: FastifyRequest | string | null): object {
+  if (request === null) return {};
+  if (typeof request === "string") return { request };
+  return { method: request.method, path: request.originalUrl, requestId: request.headers[REQUEST_HEADER] };
+}

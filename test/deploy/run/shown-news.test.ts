@@ -124,3 +124,15 @@ it("up shows the same error again after a change of the code", () => {
   shown.forgetTexts();
   expect(shown.textOf(error)).toBe(error.text);
 });
+
+it("up shows one all-clear, although each proxy reports it at another time", async () => {
+  const clock = new HandClock();
+  const shown = new ShownNews(clock);
+  const texts: unknown[] = [];
+  for (const isOver of [false, true, true]) {
+    const line = { level: 30, event: "attention", headline: "Jobs of main wait.", detail: "", isOver };
+    texts.push(shown.textOf(summarizeLine(JSON.stringify(line), "proxy-1")!));
+    await clock.pass(60_000);
+  }
+  expect(texts.slice(1)).toEqual(["no longer true: Jobs of main wait.", null]);
+});

@@ -1,5 +1,6 @@
 /** Each route forgets an `await` in another way, or only seems to. */
 import { AsyncLocalStorage } from "node:async_hooks";
+import assert from "node:assert";
 import { EventEmitter, once } from "node:events";
 import { createReadStream } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
@@ -75,6 +76,13 @@ export default (async (app, { pool }) => {
         void pool.write(null, add("hasty"));
         socket.send("saved");
       });
+    });
+    chat.get("/beating-chat", { websocket: true }, (socket) => {
+      let left = 3;
+      const timer = setInterval(() => {
+        if ((left -= 1) === 0) clearInterval(timer);
+        socket.send({ type: "ping" } as never);
+      }, 1);
     });
     chat.get("/mistyped-chat", { websocket: true }, async () => {
       await pool.read("local", (db) => db.prepare("select * from tols").all());
@@ -555,6 +563,7 @@ export default (async (app, { pool }) => {
     void Promise.reject(new Error("an error of its own"));
     return "ok";
   });
+  app.post("/gives-up", async () => void setTimeout(() => assert.fail("on purpose")));
   app.post("/in-a-timer", async (request) => {
     await pool.write(request, (db) => void setTimeout(() => db.exec("delete from t")));
     return "ok";

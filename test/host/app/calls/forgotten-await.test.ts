@@ -120,6 +120,30 @@ it("the log names a write that the listener of a WebSocket does not await, and n
   socket.close();
   expect(logged).toHaveLength(1);
   expect(logged[0]?.place).toContain(placeOf("/hasty-chat", "pool.write"));
+  expect(summarizeLine(JSON.stringify(logged[0]), "host-a")?.text).toMatch(/^WebSocket \/hasty-chat: /);
+});
+
+it.each(["end", "write"])(
+  "a wrong value for %s in a timer fails its request, and is blamed on its line",
+  async (how) => {
+    expect(await post(`/object-in-a-timer/${how}`)).toBe("500");
+    await until(() => logged.length > 0);
+    const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+    const place = placeOf("/object-in-a-timer/:how", "setTimeout");
+    expect(shown).toContain(`POST /object-in-a-timer/${how}: a timer failed at ${place}`);
+  },
+);
+
+it("a slip in the heartbeat of a WebSocket ends no host", async () => {
+  const socket = new WebSocket(`${address}/beating-chat`);
+  await until(() => logged.length >= 3);
+  socket.close();
+  await once(socket, "close");
+  expect(logged[0]).toMatchObject({
+    path: "/beating-chat",
+    place: expect.stringContaining(placeOf("/beating-chat", "ping")) as string,
+  });
+  expect(await names()).toContain("taken");
 });
 
 it("the terminal names path and line of an SQL error in the handler of a WebSocket", async () => {
@@ -795,12 +819,11 @@ it("a use of db in a timer that nobody catches is blamed on its line", async () 
   expect(errors.join("\n")).toContain(placeOf("/in-a-timer", "db.exec"));
 });
 
-it.each(["end", "write"])("a wrong value for %s in a timer is blamed on its line", async (how) => {
+it("an error that a timer throws on purpose ends the process", async () => {
   await start();
-  errors.splice(0);
-  await post(`/object-in-a-timer/${how}`).catch(() => undefined);
-  await until(() => errors.some((line) => /\(HS_\w+\)/.test(line)));
-  expect(errors.find((line) => line.includes("(HS_"))).toContain(placeOf("/object-in-a-timer/:how", "setTimeout"));
+  await post("/gives-up").catch(() => undefined);
+  await until(() => host.exitCode !== null);
+  expect(host.exitCode).toBe(70);
 });
 
 it.each(["/full-disk", "/lost-stream"])(
