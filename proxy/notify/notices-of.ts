@@ -35,13 +35,19 @@ export function noticesOf(
     ({ tone, headline, detail, steps, kind }, rank): Notice => {
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
-      const about = headline.slice(0, MAX_ABOUT);
+      const about = withoutCount(headline, status).slice(0, MAX_ABOUT);
       const notice = { about, headline: asSeen(headline, status), detail, steps, kind, isBad, rank, lastsMs };
       return warnsOfServed(headline) ? { ...notice, worsensTo: OUTAGE } : notice;
     },
   );
   return { found, isMoving: moving.length > working.length };
 }
+
+/** Many pools come back one by one, and each proxy counts them at another moment. For people it stays one matter. */
+const withoutCount = (headline: string, { pools }: ProxyStatus): string =>
+  headline.replace(/^(\S+), \S+ and \d+ others/, (names, first) =>
+    pools.some(({ id }) => id === first) ? "Several pools" : names,
+  );
 
 /** Such a takeover is an outage of its own. The words for other outages would send people to restart the host that is at work. */
 const longWork = (pool: string, work: string): Finding =>

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { attentionOf } from "../../../proxy/status/findings/attention-of.ts";
+import { parsePoolId } from "../../../shared/ids.ts";
 import type { JobReport } from "../../../shared/wire/job-report.ts";
 import { C } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
@@ -89,4 +90,15 @@ test("jobs that wait get no all-clear while a new primary has not counted them, 
   const waits = withJobs(jobs, ["main: jobs named mial wait, and no worker runs them"]);
   const events = [waits, waits, withJobs(null), withJobs(jobs), waits, withJobs(none)].map(next);
   expect(events).toMatchObject([[], [{ headline: "Jobs of main wait." }], [], [], [], [{ isOver: true }]]);
+});
+
+test("many pools that are not served are one matter, however many are left", () => {
+  const well = statusOf(followed());
+  const matterOf = (left: number): string | undefined => {
+    const ids = Array.from({ length: left }, (_, at) => parsePoolId(`p${left + at}`));
+    const waiting = ids.map((id) => ({ ...well.pools[0]!, id, state: "waiting" as const, primary: null }));
+    return noticesOf({ ...well, pools: [...well.pools, ...waiting] }).found[0]?.about;
+  };
+  const several = "Several pools are not served.";
+  expect([87, 49, 1].map(matterOf)).toEqual([several, several, "p1 is not served."]);
 });
