@@ -70,7 +70,13 @@ function withoutVault(away: readonly Responding[], isEach: boolean, facts: Docto
 const duplicateOf = ({ report: { duplicate = null } }: Responding): readonly FindingLine[] =>
   duplicate === null
     ? []
-    : [passingError(SUBJECT, duplicate, "stop one of the two, or add it under an id of its own (hotspare invite)")];
+    : [
+        passingError(
+          SUBJECT,
+          duplicate,
+          "stop one of the two, or add it under an id of its own (hotspare invite). This error stays for a minute after that",
+        ),
+      ];
 
 function ownReport({ host, report }: Responding, { config }: DoctorFacts): readonly FindingLine[] {
   const { id } = host;
