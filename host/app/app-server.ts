@@ -293,7 +293,9 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       return result;
     };
   });
-  fastify.addHook("onError", (request, _reply, error, done) => {
+  fastify.addHook("onError", (request, reply, error, done) => {
+    // Fastify cannot send the error then, and would blame a missing `return`.
+    if (reply.raw.headersSent && !reply.sent) reply.log = reply.log.child({}, { level: "error" });
     const scope = pool.scopeOf(request);
     if (scope !== null) scope.hasThrown = true;
     if (scope?.isExplained !== true) noteError(request, error);

@@ -117,7 +117,7 @@ function summaryOf(line: string, node: string): LogSummary | null {
 /** A plugin may log an error of the application alone, as that for WebSockets does. Its text is then the message, too. */
 function otherTrouble(subject: string, fields: Fields, placeOf: (error: unknown) => string | null): LogSummary {
   const { msg, err } = fields;
-  const place = placeOf(err);
+  const place = placeOf(err) ?? fields["sentTwiceIn"] ?? null;
   const why = because(fields) === `: ${text(msg)}` ? "" : because(fields);
   return trouble(`${subject}: ${text(msg)}${place === null ? "" : ` at ${text(place)}`}${why}`);
 }

@@ -45,6 +45,9 @@ export class LeavingAnswer {
     let isFirst = true;
     reply.send = unseen((payload?: unknown) => {
       this.#goesOn();
+      // Fastify warns of a second answer. If a plugin sends it, the stack has no line of the application.
+      if (reply.sent)
+        reply.log = reply.request.log.child({ sentTwiceIn: this.#calls.route }, { level: reply.log.level });
       const counts =
         isFirst && !isStreamed(payload) && (reply.statusCode >= 400 || payload instanceof Error || isDone());
       isFirst = false;

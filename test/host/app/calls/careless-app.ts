@@ -563,6 +563,11 @@ export default (async (app, { pool }) => {
     void Promise.reject(new Error("an error of its own"));
     return "ok";
   });
+  app.post("/late-page", async (_request, reply) => void setTimeout(reply.send.bind(reply), 50, "page"));
+  app.post("/half-table", async (_request, { raw }) => {
+    raw.writeHead(200).write("a,b");
+    throw new TypeError("no such row");
+  });
   app.post("/gives-up", async () => void setTimeout(() => assert.fail("on purpose")));
   app.post("/in-a-timer", async (request) => {
     await pool.write(request, (db) => void setTimeout(() => db.exec("delete from t")));

@@ -134,6 +134,16 @@ it.each(["end", "write"])(
   },
 );
 
+it("the terminal asks for `return reply` with the line of the route, and not after an error", async () => {
+  await post("/half-table").catch(() => undefined);
+  await post("/late-page");
+  await until(() => logged.some(({ msg }) => msg.includes("/late-page")));
+  const hints = logged.filter(({ msg }) => msg.includes("return reply"));
+  expect(hints.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text)).toEqual([
+    expect.stringContaining(placeOf("/late-page", "reply")),
+  ]);
+});
+
 it("a slip in the heartbeat of a WebSocket ends no host", async () => {
   const socket = new WebSocket(`${address}/beating-chat`);
   await until(() => logged.length >= 3);
