@@ -23,6 +23,10 @@ const FOUND: readonly (readonly [number, string])[] = [
   [2697, "a receipt called the own fence void, as the listing of records was older than that of checkpoints"],
   [1709, "a host that could not sync the folder of revisions stayed out for ever, as it read none any more"],
   [952, "a host that was told to stop while a pool left it asked that pool once more"],
+  [
+    489_348_713,
+    "a host that was brought back while it still checked the format of the journal served before its start",
+  ],
   [116, "a host with a folder that it could not sync waited for somebody to restart it"],
 ];
 

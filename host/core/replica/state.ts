@@ -72,6 +72,8 @@ export interface ReplicaState {
   readonly defersUntilMs: number | null;
   /** Whether this host has tried to create a fence since it opened the pool. */
   readonly hasFenced: boolean;
+  /** Until then `applied` and `unfit` say nothing of the store, so the host must stay offline. */
+  readonly hasStarted: boolean;
   /** The last takeover, if this host could not open the pool after its fence; `null`: it served, or never tried. */
   readonly failedOpening: FailedOpening | null;
   /** The last fence of this host that the vault did not accept, and the one that it was to follow; absent: none. */

@@ -23,6 +23,7 @@ export function initialReplica(settings: ReplicaSettings): ReplicaState {
     offline: null,
     namedSuccessor: null,
     defersUntilMs: null,
+    hasStarted: false,
     hasFenced: false,
     failedOpening: null,
     reenrolledFence: null,
@@ -109,14 +110,14 @@ function dispatch(state: ReplicaState, event: ReplicaEvent, now: number): Replic
 /** Records an operator's decision. Before `started` arrives it begins nothing. */
 function onDecided(state: ReplicaState, offline: string | null, now: number): ReplicaStep {
   const decided = { ...state, offline };
-  const isBack = state.phase.type === "offline" && state.offline !== null && offline === null;
+  const isBack = state.hasStarted && state.phase.type === "offline" && state.offline !== null && offline === null;
   return noChange(isBack ? becomeStandby(recordReenrolled(decided), now) : decided);
 }
 
 function onStarted(state: ReplicaState, event: ReplicaEvent & { type: "started" }, now: number): ReplicaStep {
   const { applied, lastTerm, namedSuccessor } = event;
   const started: ReplicaState = { ...state, applied, lastTerm, namedSuccessor, newestFence: applied?.fence ?? null };
-  return noChange(becomeStandby(started, now));
+  return noChange(becomeStandby({ ...started, hasStarted: true }, now));
 }
 
 function onStandbyOrdered(state: ReplicaState, event: ReplicaEvent & { type: "ordered" }, now: number): ReplicaStep {

@@ -40,6 +40,15 @@ describe("a standby that an operator takes offline", () => {
     expect([script.phase, script.state.applied?.slot]).toEqual(["offline", 4]);
   });
 
+  test("takes no order before it has read its own state, also if the operator brings it back by then", () => {
+    const script = new PoolScript();
+    takeOut(script);
+    takeBack(script);
+    expect(script.answerTo(script.ordered(null))).toMatchObject({ outcome: "refused" });
+    script.started(headAt(history(3), 3));
+    expect(script.phase).toBe("standby");
+  });
+
   test("lists the journal at once when the operator brings it back", () => {
     const script = PoolScript.standby(headAt(history(3), 3));
     takeOut(script);
