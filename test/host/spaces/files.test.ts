@@ -165,7 +165,7 @@ describe("a file", () => {
     // The host reads a later part only when the client has taken the earlier ones.
     const begun = await fetch(`${url}/spaces/s/files/a`);
     damage();
-    await expect(begun.arrayBuffer()).rejects.toThrow("terminated");
+    await expect(begun.arrayBuffer().then(({ byteLength }) => byteLength)).rejects.toThrow("terminated");
     await put("small", "x");
     damage();
     expect(codeOf(await get("small"))).toEqual([500, "HS_FILE_DAMAGED"]);
