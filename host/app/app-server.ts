@@ -50,7 +50,7 @@ import { noteRoutePlace, readyWithPlaces } from "./calls/route-place.ts";
 import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
 import { guardSocketListeners } from "./calls/socket-listeners.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
-import { requestHasBody } from "./body/request-hash.ts";
+import { leavesBody } from "./body/leaves-body.ts";
 import { UnrepeatableRequests } from "./unrepeatable-requests.ts";
 import { hasRunOnce, isWarmUp, misplacedRule, runsOnce } from "./route-rules.ts";
 import { FailedWrites } from "./calls/failed-writes.ts";
@@ -85,8 +85,6 @@ export interface AppServerOptions {
 export const BODY_LIMIT_BYTES = 8 * 1024 * 1024;
 /** Maximum length of a path parameter, still encoded. */
 const MAX_PARAM_LENGTH = 4096;
-/** Maximum size of an unread body that is read to its end, so that its connection can be used again. */
-const MAX_UNREAD_BYTES = 64 * 1024;
 
 /** Applications that are a part of Hotspare. */
 const OWN_APPS: ReadonlySet<string> = new Set(["spaces", "run"]);
@@ -367,12 +365,6 @@ function staleHostError(request: FastifyRequest, access: PoolAccess): HotspareEr
   const seen = readEpoch(request.headers[EPOCH_HEADER]);
   const isStale = seen !== null && (seen > (access.fence?.epoch ?? 0) || (runsOnce(request) && !access.serving));
   return isStale ? new HotspareError("HS_NOT_PRIMARY", { pool: access.id }) : null;
-}
-
-/** Returns whether the unread rest of the body is larger than a new connection is worth. */
-function leavesBody(raw: IncomingMessage): boolean {
-  if (raw.complete || !requestHasBody(raw)) return false;
-  return raw.readableDidRead || !(Number(raw.headers["content-length"]) <= MAX_UNREAD_BYTES);
 }
 
 /** Replaces the application's answer, because what it reports did not happen. */
