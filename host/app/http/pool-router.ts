@@ -32,7 +32,7 @@ const LIMITS = {
 export const { headersTimeout: HEAD_TIMEOUT_MS, maxHeaderSize: MAX_HEAD_BYTES } = LIMITS;
 
 /** The host adds up to this many `close` listeners to a response. They must not count toward the application's limit. */
-const OWN_LISTENERS = 6;
+const OWN_LISTENERS = 7;
 
 /** Pools of the same host that other threads serve. */
 export interface OtherThreads {
