@@ -48,7 +48,7 @@ const AGAIN_MS = 10_000;
 const TRIED_MS = 600_000;
 /** Until a holder asks again where its address leads. */
 const CHECKED_MS = 120_000;
-/** A router that does not answer once must move no address. A machine that has lost the address fails each check. */
+/** One failed call to the router must not move the address. A machine that has lost the address fails each check. */
 const MAX_FAILED_CHECKS = 3;
 /** A router may apply the move of the last holder long after its command was ended. */
 const FIRST_CHECK_MS = 15_000;

@@ -13,7 +13,7 @@ export const SILENT_MS = 200;
 export const REFUSED_MS = 2 * BEAT_MS;
 /** The same for a proxy whose beats have recently come late, as on a busy machine. */
 export const MAX_SILENT_MS = 1000;
-/** A proxy keeps that limit for so long after a silence that it has survived. A busy machine stalls it again within minutes. */
+/** The others allow a proxy that limit for so long after it has stalled. A busy machine stalls it again within minutes. */
 export const STALL_MEMORY_MS = 900_000;
 /** People hear of missing beats after this time. By then gossip has noticed a proxy that is gone. */
 export const UNHEARD_MS = 10_000;

@@ -85,7 +85,7 @@ export function observe(before: Matters, found: readonly Notice[], isMoving: boo
 /** Otherwise nobody would be told of a pool that stays down while others come and go, or while the reason changes. */
 function beginOf({ kind }: Notice, before: Matters, nowMs: number): number {
   const same = [...before.values()].filter((one) => kind !== undefined && one.notice.kind === kind);
-  // Of the headlines that one trouble has had since its begin, people hear one.
+  // A trouble may change its headline often. Once one headline is due, the next one waits its own time.
   const told = new Set(same.flatMap(({ due, sinceMs }) => (due.size > 0 ? [sinceMs] : [])));
   const untold = same.filter((one) => isThere(one, nowMs) && !told.has(one.sinceMs));
   return Math.min(nowMs, ...untold.map(({ sinceMs }) => sinceMs));
