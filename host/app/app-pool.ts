@@ -152,9 +152,8 @@ export class AppPool implements Pool {
       throw misuse("a name is a text: pass String(id)");
     const run = this.#checked(given, { isWrite: true, trace, request: this.#lineOf(from) });
     this.#checkOpen();
-    const origin = NO_REQUEST;
     const { value, lsn, replayed } = await (from === null || typeof from === "string"
-      ? this.#access.write({ key: from === null ? null : textKey(from, name), run, origin })
+      ? this.#commit(PoolCalls.present, { key: from === null ? null : textKey(from, name), run, origin: NO_REQUEST })
       : this.#writeFor(this.#requireScope(from), name, run));
     const result = { value: JSON.parse(value) as T, lsn, replayed };
     this.#returned((place) => missedInWrite(place, result.value), trace, from);
@@ -183,7 +182,7 @@ export class AppPool implements Pool {
     const key = this.#claim(scope, name);
     let seen: number | null = null;
     try {
-      const written = await this.#access.write({
+      const written = await this.#commit(scope.calls, {
         key,
         waitingBytes: scope.bodyBytes,
         origin: { request: scope.line },
@@ -202,6 +201,12 @@ export class AppPool implements Pool {
       if (seen !== null) scope.observeLsn(Math.min(seen, this.#access.lsn));
       throw error;
     }
+  }
+
+  /** The client of a request that fails its check must not find its write. */
+  #commit(calls: PoolCalls | null, write: Parameters<PoolAccess["write"]>[0]): Promise<Written> {
+    if (this.#watch === null || calls?.forgives !== true || calls.request === null) return this.#access.write(write);
+    return calls.checksOver().then(() => this.#access.write(write));
   }
 
   /** Fastify drops an error of a hook that runs after the answer, so nobody would learn that the write is missing. */

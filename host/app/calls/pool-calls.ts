@@ -87,6 +87,8 @@ export class PoolCalls {
   #fresh = 0;
   #hasBegun = false;
   #idle: (() => void) | null = null;
+  /** Simultaneous writes wait for the same turn, so that a deposed host refuses them together. */
+  #turn: Promise<void> | null = null;
 
   constructor(options: PoolCallsOptions) {
     this.#options = options;
@@ -226,6 +228,18 @@ export class PoolCalls {
       while (left.some((call) => this.#running.has(call))) await this.#nextEnd();
       await nextTurn();
     }
+  }
+
+  /**
+   * Lets a check without `await` end before a write begins, if the check waits for nothing but a read. Callers go on in the
+   * order in which they came. @throws the first failure that nobody handles
+   */
+  async checksOver(): Promise<void> {
+    const reads = [...this.#running].filter(({ call }) => call === "pool.read");
+    while (reads.some((read) => this.#running.has(read))) await this.#nextEnd();
+    await (this.#turn ??= nextTurn().then(() => void (this.#turn = null)));
+    const failure = this.firstSlip?.failure;
+    if (failure) throw failure.error;
   }
 
   /** Tells of the failures that nobody handles, forgets them, and returns the first; `null`: none. */

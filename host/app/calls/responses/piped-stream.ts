@@ -28,8 +28,11 @@ export function catchPipedErrors(raw: ServerResponse, fail: (error: Error) => vo
     };
     catchers.add(listener);
     source.on("error", listener);
-    // One source may feed many responses.
-    raw.once("close", () => source.off("error", listener));
+    // One source may feed many responses. The last listener stays, because the source may fail after its client has left.
+    raw.once("close", () => {
+      if (source.listeners("error").some((other) => other !== listener && catchers.has(other)))
+        source.off("error", listener);
+    });
   });
 }
 

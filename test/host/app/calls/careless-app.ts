@@ -92,6 +92,28 @@ export default (async (app, { pool }) => {
       socket.on("message", async (bytes: Buffer) => socket.send(String(JSON.parse(String(bytes)))));
     });
   });
+  const requireUser = async (request: FastifyRequest, how: string): Promise<void> => {
+    if (how === "reading") await pool.read(request, () => null);
+    throw Object.assign(new Error("log in first"), { statusCode: 401 });
+  };
+  app.post<{ Params: { how: string } }>("/hasty-check/:how", async (request) => {
+    const { how } = request.params;
+    void requireUser(request, how);
+    return await pool.write(how === "keyed" ? "intruder" : request, add("intruder"));
+  });
+  app.post("/in-order", (request) =>
+    Promise.all([
+      pool.read(request, () => null),
+      pool.write(request, add("in order 1")),
+      pool.write("in order", add("in order 2")),
+      pool.write(request, "last", add("in order 3")),
+    ]),
+  );
+  app.get("/piped-to-nobody", (_request, { raw }) => {
+    const source = new PassThrough();
+    source.pipe(raw).once("close", () => source.destroy(new Error("the source broke later")));
+    source.write("a");
+  });
   app.post("/good", async (request) => {
     void pool.write(request, add("good"));
     return "ok";

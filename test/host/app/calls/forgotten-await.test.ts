@@ -747,6 +747,24 @@ it("a write does not begin after a check without `await` has failed", async () =
   expect(await names()).not.toContain("intruder");
 });
 
+it.each(["plain", "reading", "keyed"])("a check without `await` stops the write in the next line: %s", async (how) => {
+  expect(await post(`/hasty-check/${how}`)).toBe("401");
+  expect(await names()).not.toContain("intruder");
+  await until(() => missing().length > 0);
+  expect(missing()[0]?.place).toContain(placeOf("reading", "log in first"));
+});
+
+it("the writes of a request keep their order while they wait for its read", async () => {
+  expect(await post("/in-order")).toBe("200");
+  expect((await names()).slice(-3)).toEqual(["in order 1", "in order 2", "in order 3"]);
+});
+
+it("a piped stream that fails after its client has left ends no host", async () => {
+  await (await fetch(`${address}/piped-to-nobody`)).body?.cancel();
+  await until(() => logged.some(({ err }) => err?.message === "the source broke later"));
+  expect(await names()).toContain("taken");
+});
+
 it("a write commits if its function catches the failure of a helper", async () => {
   expect(await post("/helper-caught")).toBe("200");
   expect(await names()).toContain("no mail");
