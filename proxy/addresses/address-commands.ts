@@ -40,6 +40,8 @@ interface Run {
   readonly failedChecks: number;
   /** The command knows that the address leads to another proxy. */
   readonly isElsewhere: boolean;
+  /** The command has succeeded once since that failure. */
+  readonly isMending?: boolean;
 }
 
 const LIMIT_MS = 10_000;
@@ -58,6 +60,8 @@ const HANDOVER_MS = 6 * LIMIT_MS;
 const ELSEWHERE = /(?:^|\n)elsewhere\s*$/;
 
 export class AddressCommands {
+  /** Addresses of other living proxies whose own commands fail. */
+  failingElsewhere: readonly string[] = [];
   readonly #options: AddressCommandsOptions;
   readonly #runs = new Map<string, Run>();
   readonly #stopping = new AbortController();
@@ -121,7 +125,7 @@ export class AddressCommands {
   ): Promise<void> {
     const { self, clock, env, file, onAnswer } = this.#options;
     // A command that has failed counts as failing until it succeeds. Otherwise each new attempt would look like a repair.
-    const before = this.#runs.get(address) ?? { failure: null, failedChecks: 0 };
+    const before = this.#runs.get(address) ?? { failure: null, failedChecks: 0, isMending: false };
     this.#runs.set(address, { ...before, ...run, endedMs: null, isElsewhere: false });
     const folder = dirname(file);
     const command: CommandLine = [
@@ -143,9 +147,13 @@ export class AddressCommands {
     if (!this.#runs.has(address)) return;
     const failedChecks = outcome.type === "failed" && run.purpose === "check" ? before.failedChecks + 1 : 0;
     const counts = run.purpose !== "check" || failedChecks >= MAX_FAILED_CHECKS;
-    const failure = outcome.type === "failed" && counts ? failureText(outcome) : null;
+    const found = outcome.type === "failed" && counts ? failureText(outcome) : null;
+    // After an outage of the router the address still leads to its holder, which gets the time for one more attempt.
+    const hasRecovered = run.purpose === "try" && found === null && before.failure !== null;
+    const isMending = hasRecovered && before.isMending !== true && this.failingElsewhere.includes(address);
+    const failure = isMending ? before.failure : found;
     const isElsewhere = run.purpose === "check" && outcome.type === "done" && ELSEWHERE.test(outcome.output);
-    this.#runs.set(address, { ...run, endedMs: clock.monotonicMs(), failure, failedChecks, isElsewhere });
+    this.#runs.set(address, { ...run, endedMs: clock.monotonicMs(), failure, failedChecks, isElsewhere, isMending });
     onAnswer();
   }
 }

@@ -39,8 +39,11 @@ export class AddressMovers {
     return this.#helper?.addresses("greeted") ?? [];
   }
 
-  /** Finds out from the other living proxies whether this machine is isolated. */
+  /** Finds out from the other living proxies whether this machine is isolated, and which holders have trouble. */
   compareWith(others: readonly Member[]): void {
+    this.#commands.failingElsewhere = others.flatMap(({ claims, fitness }) =>
+      [...claims.keys()].filter((address) => !fitness.able.includes(address)),
+    );
     const ungreeted = this.#helper?.addresses("ungreeted") ?? [];
     this.#suspicions = nextSuspicions(this.#suspicions, ungreeted, others, this.#options.clock.monotonicMs());
   }

@@ -309,9 +309,8 @@ function claimsOf(
     const own = state.claims.get(address);
     if (own !== undefined) {
       // A holder keeps the address until another one announces it, so that clients always find somebody.
-      const isDropped =
-        (own === 0 && !state.own.able.includes(address)) ||
-        (!state.announced.has(address) && isTaken(members, { address, term: own }, self));
+      const hasFailed = !state.own.able.includes(address) && (own === 0 || isContested(members, address, rules));
+      const isDropped = !state.announced.has(address) && (hasFailed || isTaken(members, { address, term: own }, self));
       const holder = present.get(address);
       if (holder?.id !== self || isDropped) continue;
       const hasRival = state.rivalMs >= state.routedMs - UNROUTED_MS;

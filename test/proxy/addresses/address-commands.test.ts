@@ -48,10 +48,10 @@ const says = (mode: AddressMode, state: string): Promise<void> =>
   until(() => (tell(mode), commands.states().get(IP) === state));
 
 /** Lets that time pass after the last command, and waits until the next one has ended. */
-const nextAfter = async (ms: number): Promise<void> => {
+const nextAfter = async (ms: number, mode: AddressMode = "hold"): Promise<void> => {
   const before = ended;
   aheadMs += ms;
-  await until(() => (tell("hold"), ended > before));
+  await until(() => (tell(mode), ended > before));
 };
 
 it("the address commands of a proxy are tried in advance, and run when the proxy takes the address", async () => {
@@ -160,4 +160,19 @@ it("a holder whose dry run fails three times in a row reports that, so that anot
   rmSync(join(folder, "broken"));
   await nextAfter(11_000);
   expect(commands.states().get(IP)).toBe("held");
+});
+
+it.each([
+  ["lets a holder whose command has failed, too, try first", [IP], "failed:it ended with exit code 3: no right"],
+  ["waits for nobody otherwise", [], "free"],
+])("after an outage of the router a proxy %s", async (_, failing, first) => {
+  commands.failingElsewhere = failing;
+  writeFileSync(join(folder, "broken"), "");
+  await nextAfter(0, "watch");
+  rmSync(join(folder, "broken"));
+  await nextAfter(11_000, "watch");
+  expect(commands.states().get(IP)).toBe(first);
+  aheadMs += 11_000;
+  await says("watch", "free");
+  expect(ended).toBe(2 + failing.length);
 });
