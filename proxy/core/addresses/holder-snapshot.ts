@@ -14,7 +14,10 @@ import {
 } from "./holder-state.ts";
 import { reportOf } from "./step-holders.ts";
 
-type PeerSnapshot = Pick<HolderPeer, "report" | "isRefused" | "slackMs"> & { readonly silentMs: number };
+type PeerSnapshot = Pick<HolderPeer, "report" | "isRefused" | "slackMs"> & {
+  readonly silentMs: number;
+  readonly stalledAgoMs?: number;
+};
 
 export interface HolderSnapshot {
   readonly report: HolderReport;
@@ -32,17 +35,24 @@ export const snapshotOf = (state: HolderState): HolderSnapshot => ({
   aloneForMs: state.aloneMs === null ? null : state.seenMs - state.aloneMs,
   terms: [...state.terms],
   passing: [...state.passing],
-  peers: [...state.peers].map(([id, { report, isRefused, slackMs, heardMs }]) => [
+  peers: [...state.peers].map(([id, { report, isRefused, slackMs, heardMs, stalledMs }]) => [
     id,
-    { report, isRefused, slackMs, silentMs: state.seenMs - heardMs },
+    {
+      report,
+      isRefused,
+      slackMs,
+      silentMs: state.seenMs - heardMs,
+      ...(stalledMs !== undefined && { stalledAgoMs: state.seenMs - stalledMs }),
+    },
   ]),
 });
 
 export function restoredState(snapshot: HolderSnapshot, nowMs: number): HolderState {
   const { report, idleMs, aloneForMs, terms, passing, peers } = snapshot;
-  const peerOf = ({ silentMs, ...known }: PeerSnapshot): HolderPeer => ({
+  const peerOf = ({ silentMs, stalledAgoMs, ...known }: PeerSnapshot): HolderPeer => ({
     ...known,
     heardMs: nowMs - silentMs,
+    stalledMs: stalledAgoMs === undefined ? undefined : nowMs - stalledAgoMs,
     gapMs: FIRST_GAP_MS,
     routedMs: nowMs,
   });

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
+import { restoredState, snapshotOf } from "../../../../proxy/core/addresses/holder-snapshot.ts";
 import { newHolderState } from "../../../../proxy/core/addresses/holder-state.ts";
 import { proxyAt, stepHolders } from "../../../../proxy/core/addresses/step-holders.ts";
 import { HolderWorld } from "./holder-world.ts";
@@ -168,6 +169,16 @@ describe("the holder of a floating address", () => {
     world.change(FIRST, { able: ["10.0.0.100"] });
     world.run(NOTICED_MS);
     expect(world.ids.map((id) => world.seenBy(id))).toEqual([[FIRST], [FIRST], [FIRST]]);
+  });
+
+  it("stays the only claimant after the commands of all proxies have failed, one after the other", () => {
+    const world = settled();
+    for (const id of world.ids) world.change(id, { barred: true });
+    for (const id of world.ids) {
+      world.change(id, { able: [] });
+      world.run(NOTICED_MS);
+    }
+    expect(world.layout()).toEqual([[FIRST]]);
   });
 
   it("is absent while proxies try and no machine gets the address", () => {
@@ -459,4 +470,11 @@ describe("after any faults, on a network that loses beats", () => {
       { numRuns: 10 },
     );
   });
+});
+
+it("a proxy still knows after a reload that another one has stalled", () => {
+  const report = { ready: true, routed: true, leaving: false, shares: [], able: [], claims: [] };
+  const peer = { report, heardMs: 9000, isRefused: false, gapMs: 50, slackMs: 0, routedMs: 0, stalledMs: 7000 };
+  const snapshot = snapshotOf({ ...newHolderState(9000), peers: new Map([[SECOND, peer]]) });
+  expect(restoredState(snapshot, 500).peers.get(SECOND)?.stalledMs).toBe(-1500);
 });
