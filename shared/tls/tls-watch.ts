@@ -2,7 +2,7 @@
  * Applies new certificate files to a running node. Files that others would reject keep the old certificate in use and are
  * logged once. It also logs that a certificate is about to expire.
  */
-import type { Clock } from "../clock.ts";
+import type { Cancel, Clock } from "../clock.ts";
 import { filesIn } from "../config/acme-of.ts";
 import type { TlsFiles } from "../config/settings/config.ts";
 import { TextInUse } from "./text-in-use.ts";
@@ -13,7 +13,7 @@ import type { Networks } from "./networks.ts";
 import { reasonToKeep } from "./reason-to-keep.ts";
 import { signerConcerns, tlsConcerns, type TlsConcern } from "./tls-concerns.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
-import { readTlsMaterial, type TlsMaterial } from "./tls-material.ts";
+import { certificatesIn, readTlsMaterial, type TlsMaterial } from "./tls-material.ts";
 
 export interface TlsWatchOptions {
   readonly identity: TlsIdentity;
@@ -87,6 +87,7 @@ export function watchTls(options: TlsWatchOptions): () => Promise<void> {
     unfollow();
     inUse?.close();
     await read.stop();
+    tlsWatch.stop();
   };
 }
 
@@ -97,6 +98,7 @@ class TlsWatch {
   #concerns: readonly string[] = [];
   /** Until when the status says that another CA has signed the certificate, by the monotonic clock. */
   #otherCaUntilMs = 0;
+  #expiry: Cancel | null = null;
 
   constructor(options: TlsWatchOptions) {
     this.#options = options;
@@ -116,6 +118,10 @@ class TlsWatch {
     this.#problem = reason;
     identity.refusal = content === null ? null : reason;
     this.#tellConcerns();
+  }
+
+  stop(): void {
+    this.#expiry?.();
   }
 
   /** Returns why the node keeps its certificate; `null`: it has that of the files. */
@@ -149,9 +155,20 @@ class TlsWatch {
     return [{ reason, isRejected: false }];
   }
 
+  /** The certificates of a cluster often expire together. A node that noticed it last would attract addresses and pools. */
+  #lookAtExpiry(nowMs: number): void {
+    const { identity, clock } = this.#options;
+    const times = certificatesIn(identity.material.cert).map(({ validToDate }) => validToDate.getTime() - nowMs);
+    const leftMs = Math.min(...times.filter((ms) => ms >= 0));
+    this.#expiry?.();
+    this.#expiry = leftMs < 2 * POLL_MS ? clock.after(leftMs + 1, () => this.#tellConcerns()) : null;
+  }
+
   #tellConcerns(): void {
     const { identity, clock, log } = this.#options;
-    const found = [...tlsConcerns(identity.material, clock.wallMs()), ...this.#otherCa()];
+    const nowMs = clock.wallMs();
+    this.#lookAtExpiry(nowMs);
+    const found = [...tlsConcerns(identity.material, nowMs), ...this.#otherCa()];
     identity.concerns = [...found, ...this.#kept()];
     const concerns = found.map(({ reason }) => reason);
     for (const reason of concerns) {

@@ -137,3 +137,15 @@ test("a certificate of another CA than before is used, and the status warns that
   expect(identity.concerns).toEqual([{ reason: expect.stringContaining("another CA has signed"), isRejected: false }]);
   other.remove();
 });
+
+test("a node notices the expiry of its certificate before it reads its files again", async () => {
+  await stop();
+  let nowMs = Number(certificatesIn(identity.material.cert)[0]?.validToDate) - 100;
+  // No longer timer ever fires.
+  const after = (ms: number, run: () => void) => (ms < 200 ? quickClock.after(ms, run) : () => undefined);
+  stop = watchTls({ identity, files: used, clock: { ...quickClock, wallMs: () => nowMs, after }, log });
+  const isExpired = (): boolean => hasExpired({ certificates: [...identity.concerns] });
+  expect(isExpired()).toBe(false);
+  nowMs += 101;
+  await until(isExpired);
+});
