@@ -94,8 +94,8 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
   };
 }
 
-const fullText = ({ id, fewInodes }: MemberState): string =>
-  `the disk of ${id} is nearly full${fewInodes === undefined ? "" : ` (${fewInodes} inodes are free)`}`;
+const fullText = ({ id, freeBytes, fewInodes }: MemberState): string =>
+  `the disk of ${id} is ${freeBytes === 0 ? "full" : "nearly full"}${fewInodes === undefined ? "" : ` (${fewInodes} inodes are free)`}`;
 
 function mendOfBehind(behind: readonly string[], { silent, fresh, replaced, full }: Troubled): string {
   const waits = `${behind.join(" and ")} can vote only after copying from both other members`;

@@ -48,8 +48,11 @@ const needsSlowMembers = (
   asked: readonly MemberAccess[],
   heard: readonly unknown[],
   failed: readonly MemberAccess[],
+  full: readonly MemberAccess[],
 ): boolean =>
-  !isMajority(heard) && asked.length - failed.length >= MAJORITY && failed.every(({ welcome }) => welcome === null);
+  !isMajority(heard) &&
+  asked.length - failed.length >= MAJORITY &&
+  failed.every((member) => member.welcome === null || full.includes(member));
 
 export class Quorum {
   readonly members: readonly MemberAccess[];
@@ -116,6 +119,7 @@ export class Quorum {
     return await new Promise((resolve) => {
       const heard: Heard<Call>[] = [];
       const failed: MemberAccess[] = [];
+      const full: MemberAccess[] = [];
       const awaited = new Set(members.filter((member) => !this.#hanging.has(member)));
       const endMs = this.#clock.monotonicMs() + NEEDED_ANSWER_MS;
       let cancel: Cancel | null = null;
@@ -131,7 +135,7 @@ export class Quorum {
       const late = (): void => {
         for (const member of awaited) this.#hanging.add(member);
         awaited.clear();
-        if (this.#clock.monotonicMs() < endMs && needsSlowMembers(members, heard, failed)) waitFor(RETRY_MS);
+        if (this.#clock.monotonicMs() < endMs && needsSlowMembers(members, heard, failed, full)) waitFor(RETRY_MS);
         else end();
       };
       waitFor(ANSWER_MS);
@@ -140,6 +144,7 @@ export class Quorum {
           awaited.delete(member);
           this.#hanging.delete(member);
           if (answered !== null && "isFull" in answered) refusals.push(answered);
+          if (answered !== null && "isFull" in answered && answered.isFull) full.push(member);
           if (answered !== null && "told" in answered) heard.push(answered);
           else failed.push(member);
           if (cancel === null) return;

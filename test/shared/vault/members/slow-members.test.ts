@@ -74,6 +74,16 @@ test("a vault that waits for a silent member asks another one as soon as that is
   expect((await space).freeBytes).toBeGreaterThan(0);
 });
 
+test("a vault asks slow members once while the disk of the third is full", async () => {
+  const { links, vault, held, pass } = await slowMembers();
+  links[0]!.ask = async () => ({ answer: { refused: "full", reason: "its disk is full" }, body: Buffer.alloc(0) });
+  const put = vault.put(RECORD, BYTES, { isSole: true });
+  await pass(3000);
+  expect(held[2].calls).toEqual(["accept"]);
+  for (const { answer } of held) answer();
+  expect(await put).toEqual({ type: "created" });
+});
+
 test("a vault gives a call up if no member ever answers", async () => {
   const { vault, pass } = await slowMembers();
   const failed = vault.space().catch((error: unknown) => error);
