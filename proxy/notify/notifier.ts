@@ -26,6 +26,7 @@ import {
   type NoticeMessage,
 } from "../core/notices/notice-board.ts";
 import type { Notice } from "../core/notices/matter.ts";
+import { mayStillWait } from "../status/findings/job-findings.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import type { CallHeartbeat } from "./call-heartbeat.ts";
 import { noticeText } from "./notice-text.ts";
@@ -157,6 +158,7 @@ export class Notifier {
       {
         found,
         isMoving,
+        isHidden: (about) => mayStillWait(about, now.pools),
         places: [...places.keys()],
         peers: peers().map(({ proxy, isSilent, content }) => ({ proxy, isSilent, report: content?.notices ?? null })),
         claimMs: claimTimeMs(gossip.intervalMs),

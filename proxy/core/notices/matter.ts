@@ -66,10 +66,22 @@ export const hasHappened = (notice: Notice, places: readonly string[], nowMs: nu
   due: new Map(places.map((to) => [to, 1])),
 });
 
-/** @param isMoving a host is taking over, and until it has, nobody knows what is over. */
-export function observe(before: Matters, found: readonly Notice[], isMoving: boolean, nowMs: number): Matters {
+export interface Doubts {
+  /** A host is taking over, and until it has, nobody knows what is over. */
+  readonly isMoving: boolean;
+  /** Returns whether this matter may go on although nobody finds it at present. */
+  readonly isHidden?: (about: string) => boolean;
+}
+
+export function observe(
+  before: Matters,
+  found: readonly Notice[],
+  { isMoving, isHidden }: Doubts,
+  nowMs: number,
+): Matters {
   const after = new Map(before);
   for (const [about, matter] of before) {
+    if (matter.due.size > 0 && isHidden?.(about) === true) continue;
     const isReplaced = found.some(({ kind }) => kind !== undefined && kind === matter.notice.kind);
     if (matter.goneMs === null && (!isMoving || isReplaced)) after.set(about, { ...matter, goneMs: nowMs });
   }

@@ -17,6 +17,7 @@ import {
   OVER_MS,
   withDue,
   withSuccessor,
+  type Doubts,
   type Matters,
   type Notice,
   type NoticeEntry,
@@ -59,10 +60,9 @@ export interface NoticePeer {
   readonly report: NoticeReport | null;
 }
 
-export interface Look {
+export interface Look extends Doubts {
   /** `null`: a maintenance is on, in which trouble is planned. */
   readonly found: readonly Notice[] | null;
-  readonly isMoving: boolean;
   readonly places: readonly string[];
   readonly peers: readonly NoticePeer[];
   /** How long other proxies may need to hear of a claim. */
@@ -110,12 +110,12 @@ export const happened = (
 /** Call it every second or so. Returns the messages to send now; `wasTold` or `hasFailed` must follow each. */
 export function look(
   before: NoticeBoard,
-  { found, isMoving, places, peers, claimMs }: Look,
+  { found, places, peers, claimMs, ...doubts }: Look,
   nowMs: number,
 ): { readonly board: NoticeBoard; readonly messages: readonly NoticeMessage[] } {
   const { silent, living } = presentPeers(before.silent, peers, nowMs);
   const learned = learn({ ...before, silent }, living, nowMs);
-  const observed = found === null ? lastingOf(before.matters) : observe(before.matters, found, isMoving, nowMs);
+  const observed = found === null ? lastingOf(before.matters) : observe(before.matters, found, doubts, nowMs);
   const count = (to: string, about: string): number => learned.told.get(keyOf(to, about))?.count ?? 0;
   const matters = new Map(
     [...observed].flatMap(([about, known]) => {

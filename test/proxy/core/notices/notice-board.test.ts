@@ -44,6 +44,7 @@ class Site {
   nowMs = 0;
   found: readonly Notice[] | null = [];
   isMoving = false;
+  isHidden = (): boolean => false;
   /** Whether the mail server takes mails. */
   takes = true;
 
@@ -83,12 +84,12 @@ class Site {
   }
 
   #step(id: string, proxy: Proxy, reports: ReadonlyMap<string, NoticeReport>): void {
-    const { found, isMoving } = this;
+    const { found, isMoving, isHidden } = this;
     const peers = [...this.proxies].flatMap(([other, { isAlive, isCutOff }]) => {
       const isSilent = !isAlive || isCutOff || proxy.isCutOff;
       return other === id ? [] : [{ proxy: other, isSilent, report: reports.get(other) ?? null }];
     });
-    const step = look(proxy.board, { found, isMoving, places: [MAIL], peers, claimMs: 3000 }, this.nowMs);
+    const step = look(proxy.board, { found, isMoving, isHidden, places: [MAIL], peers, claimMs: 3000 }, this.nowMs);
     proxy.board = step.board;
     for (const message of step.messages) proxy.sending = { message, left: SENDING_S };
     if (proxy.sending !== null && --proxy.sending.left === 0) this.#end(proxy, proxy.sending.message);
@@ -318,4 +319,14 @@ it("a lone proxy that restarts tells an open matter again, because nobody could 
   site.start("proxy-1");
   site.run(120);
   expect(site.told).toEqual([BEGUN, BEGUN]);
+});
+
+it("people get no all-clear while an outage hides a matter", () => {
+  const site = new Site("proxy-1");
+  site.found = [notice("Jobs wait.")];
+  site.run(120);
+  Object.assign(site, { found: [], isHidden: () => true });
+  expect(site.run(300).told).toEqual(["begun: Jobs wait."]);
+  site.isHidden = () => false;
+  expect(site.run(120).told).toEqual(["begun: Jobs wait.", "over: Jobs wait."]);
 });
