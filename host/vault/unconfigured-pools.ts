@@ -6,7 +6,7 @@ import type { Config } from "../../shared/config/settings/config.ts";
 import { listCheckpoints } from "../../shared/formats/checkpoint/list-checkpoints.ts";
 import { readHostStatusFiles } from "../../shared/formats/host-status-file.ts";
 import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
-import type { RecordHeader } from "../../shared/formats/journal/record.ts";
+import { isOfServer, type RecordHeader } from "../../shared/formats/journal/record.ts";
 import { decodeReceipt } from "../../shared/formats/receipt/receipt-codec.ts";
 import { readReceiptFile } from "../../shared/formats/receipt/read-receipt.ts";
 import { poolDecisions, type Decisions } from "../../shared/formats/revisions/decisions.ts";
@@ -32,6 +32,8 @@ export interface UnconfiguredPool {
   readonly hasData: boolean;
   /** How many writes it has had; `null`: unknown. */
   readonly writes: number | null;
+  /** It ran an existing server, whose state is a folder. `writes` then also counts commits that no client has caused. */
+  readonly isServer?: true;
 }
 
 /** The first primary writes the schema in one commit. */
@@ -103,11 +105,11 @@ export async function describePool(vault: Vault, pool: PoolId): Promise<Unconfig
   const header = newest.type === "record" ? newest.sealed.record.header : null;
   const writtenMs = (header && (await writtenAt(vault, pool, header))) ?? manifest?.wallMs ?? null;
   const first = await new JournalReader(vault, pool).find(slot(1));
-  const beganMs =
-    first.type === "record" && first.sealed.record.kind === "fence" ? first.sealed.record.fence.wallMs : null;
+  const fence = first.type === "record" && first.sealed.record.kind === "fence" ? first.sealed.record.fence : null;
   const writes = header === null ? null : writesAt(header.firstLsn + header.commits - 1);
   const stateBytes = manifest?.imageBytes ?? null;
-  return { pool, records: last, stateBytes, beganMs, writtenMs, hasData: writes !== 0, writes };
+  const found = { pool, records: last, stateBytes, beganMs: fence?.wallMs ?? null, writtenMs, hasData: writes !== 0 };
+  return { ...found, writes, ...((manifest ?? fence)?.schema.some(isOfServer) && { isServer: true }) };
 }
 
 async function lastSlot(vault: Vault, pool: PoolId): Promise<Slot | null> {

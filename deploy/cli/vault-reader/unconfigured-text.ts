@@ -16,7 +16,7 @@ export function unconfiguredText({ pool, records, stateBytes, writtenMs }: Uncon
  * `place`: that of the vault. `app`: the application that it probably had.
  */
 export function unconfiguredAdvice(
-  { pool, hasData, writes }: UnconfiguredPool,
+  { pool, hasData, writes, isServer }: UnconfiguredPool,
   newer: string | null,
   place: string,
   app: string | null = null,
@@ -24,13 +24,18 @@ export function unconfiguredAdvice(
   const away = awayText(pool, place);
   if (!hasData) return `no client has written to it: ${away}`;
   if (newer !== null)
-    return `if its id was changed or its line deleted, write id: ${pool} into every copy of the configuration again; what pool ${newer} has got meanwhile stays in the vault: get it with ${restore(newer)}; if nobody needs the data of ${pool}, ${away}`;
+    return `if its id was changed or its line deleted, write id: ${pool} into every copy of the configuration again; what pool ${newer} has got meanwhile stays in the vault: get it with ${restore(newer, isServer)}; if nobody needs the data of ${pool}, ${away}`;
+  if (isServer)
+    return `it has the files of a server: get them with ${restore(pool, true)}, then ${away}; ${SERVE_BESIDE}`;
   const made =
     writes === null ? "clients wrote to it" : `${writes} ${writes === 1 ? "write was" : "writes were"} made there`;
   // Without routes of its own it would have those of the pool that serves now, which no configuration may.
   const line = `- { id: ${pool}, ${app === null ? "" : `app: ${JSON.stringify(app)}, `}routes: [{ path: /${pool} }] }`;
-  return `${made}: get the data with ${restore(pool)}, then ${away}; to serve it beside the other pools, write its former entry into every copy of the configuration, with a route that is free. For example, if it ran ${app ?? "spaces"}, add the line \`${line}\` to every copy`;
+  return `${made}: get the data with ${restore(pool)}, then ${away}; ${SERVE_BESIDE}. For example, if it ran ${app ?? "spaces"}, add the line \`${line}\` to every copy`;
 }
+
+const SERVE_BESIDE =
+  "to serve it beside the other pools, write its former entry into every copy of the configuration, with a route that is free";
 
 /** Only in a folder can people move the files of a pool. */
 export const awayText = (pool: string, place: string): string =>
@@ -38,5 +43,5 @@ export const awayText = (pool: string, place: string): string =>
     ? `move the folder pools/${pool} out of the vault`
     : `run hotspare pool forget ${pool} as soon as hotspare status names that pool`;
 
-const restore = (pool: string): string =>
-  `hotspare restore --pool ${pool} --to ${pool.startsWith("<") ? "new" : pool}.db`;
+const restore = (pool: string, isServer = false): string =>
+  `hotspare restore --pool ${pool} --to ${pool.startsWith("<") ? "new" : pool}${isServer ? "-files" : ".db"}`;

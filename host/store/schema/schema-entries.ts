@@ -2,6 +2,7 @@
  * The application's schema in the state, `hs_schema`: the entries that have run, in order, with the hash of each text.
  * The application's schema must begin with exactly these.
  */
+import { isOfServer } from "../../../shared/formats/journal/record.ts";
 import { sha256 } from "../../../shared/hash.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { FIRST_WRITE_VERSION } from "../../../shared/formats/journal/record-versions.ts";
@@ -99,7 +100,7 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
 /** An application that does not know even the first entry is no older one. */
 function solutionOf(id: string, position: number, entries: readonly SchemaEntry[]): string {
   if (id.startsWith(IMPORT_MARK)) return "run the same import again";
-  if (id.startsWith("hotspare-program-"))
+  if (isOfServer(id))
     return "the pool belongs to a server: give it `run` and `data` again, or start `hotspare up` with --run and --data";
   if (position > 0) return "run the application's newest version on this host, or restore the entry if it was removed";
   const own =

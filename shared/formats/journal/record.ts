@@ -79,6 +79,9 @@ export interface FencePayload {
   readonly givesUpFrom?: Slot;
 }
 
+/** Returns whether Hotspare keeps the files of an existing server by the schema entry with this id. */
+export const isOfServer = (id: string): boolean => id.startsWith("hotspare-program-");
+
 export interface ReleasePayload {
   /** The host that should take over; not binding. */
   readonly successor: NodeId | null;

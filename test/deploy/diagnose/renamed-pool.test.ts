@@ -93,3 +93,8 @@ test("the doctor does not guess which of two new pools has taken the place of an
     mend: expect.stringContaining("hotspare restore --pool <new id> --to new.db"),
   });
 });
+
+test("the doctor proposes a folder for the files of a server, and no entry of an application", () => {
+  const advice = unconfiguredAdvice({ ...ORDERS, isServer: true }, null, "/vault");
+  expect(advice).toMatch(/--to orders-files, .* with a route that is free$/);
+});

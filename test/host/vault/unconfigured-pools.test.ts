@@ -10,11 +10,14 @@ import { seededRandom } from "../../shared/vault/test-vaults.ts";
 const BEGAN_MS = 1_700_000_000_000;
 
 /** Each pool has a fence, and so many commits: the first has its schema. */
-async function vaultWith(pools: Readonly<Record<string, number>>): Promise<MemoryVault> {
+async function vaultWith(
+  pools: Readonly<Record<string, number>>,
+  schema: readonly string[] = [],
+): Promise<MemoryVault> {
   const vault = new MemoryVault({ random: seededRandom(1) });
   for (const [pool, commits] of Object.entries(pools)) {
     const chain = new Chain();
-    chain.fence("host-a", { wallMs: BEGAN_MS });
+    chain.fence("host-a", { wallMs: BEGAN_MS, schema });
     if (commits > 0) chain.batch([], commits);
     for (const { record, bytes } of chain.records)
       await vault.put(recordName(parsePoolId(pool), record.header.slot), bytes);
@@ -58,4 +61,9 @@ test("many empty pools do not hide one with data", async () => {
   const empty = Object.fromEntries(Array.from({ length: 40 }, (_, at) => [`a${at}`, 1]));
   const found = await unconfiguredPools(await vaultWith({ ...empty, shop: 2 }), []);
   expect([found.length, found.at(-1)?.pool]).toEqual([41, "shop"]);
+});
+
+test("the pool of an existing server is known by its schema", async () => {
+  const found = await unconfiguredPools(await vaultWith({ main: 7 }, ["hotspare-program-1"]), []);
+  expect(found).toMatchObject([{ hasData: true, isServer: true }]);
 });
