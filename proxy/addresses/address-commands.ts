@@ -81,6 +81,13 @@ export class AddressCommands {
     return [...this.#runs.values()].some(({ purpose, endedMs }) => endedMs === null && actionOf(purpose) === "move");
   }
 
+  /** The addresses that a command takes now. One that has failed before must not hold other proxies up again. */
+  get taking(): readonly string[] {
+    return [...this.#runs].flatMap(([address, run]) =>
+      run.purpose === "move" && stateOf(run) === "checking" ? [address] : [],
+    );
+  }
+
   tell(wanted: readonly WantedAddress[]): void {
     if (this.#stopping.signal.aborted) return;
     for (const address of this.#runs.keys())

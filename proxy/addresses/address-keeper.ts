@@ -363,6 +363,7 @@ export class AddressKeeper {
     const unheard = unheardProxies(this.#state, clock.monotonicMs(), this.#rules);
     const more = {
       witnessed: witnessedBy(this.#state),
+      moving: this.#movers?.taking.filter((address) => !this.#state.announced.has(address)) ?? [],
       reloads: this.#isReloading || this.#service.inherited !== null || clock.monotonicMs() < this.#busyUntilMs,
     };
     this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, ...more }, config().proxies);

@@ -35,6 +35,10 @@ export class AddressMovers {
     return this.#commands.isMoving;
   }
 
+  get taking(): readonly string[] {
+    return this.#commands.taking;
+  }
+
   get greeted(): readonly string[] {
     return this.#helper?.addresses("greeted") ?? [];
   }

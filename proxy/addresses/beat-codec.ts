@@ -26,6 +26,7 @@ const Beat = Type.Object({
   hardware: Type.Optional(Type.Array(Type.String())),
   greeted: Type.Optional(Type.Array(Type.String())),
   witnessed: Type.Optional(Type.Array(Type.String())),
+  moving: Type.Optional(Type.Array(Type.String())),
   /** Where the sender listens. */
   at: Type.Optional(Type.Object({ host: Type.String(), port: Type.Integer({ minimum: 1, maximum: 65_535 }) })),
   reloads: Type.Optional(Type.Boolean()),
@@ -33,13 +34,17 @@ const Beat = Type.Object({
 });
 
 type Sent = Static<typeof Beat>;
-export type Beat = Omit<Sent, "able" | "claims" | "shares" | "hardware" | "unheard" | "witnessed" | "greeted"> & {
+export type Beat = Omit<
+  Sent,
+  "able" | "claims" | "shares" | "hardware" | "unheard" | "witnessed" | "greeted" | "moving"
+> & {
   readonly shares: readonly Sent["shares"][number][];
   readonly able: readonly string[];
   readonly claims: readonly Sent["claims"][number][];
   readonly hardware?: readonly string[];
   readonly greeted?: readonly string[];
   readonly witnessed?: readonly string[];
+  readonly moving?: readonly string[];
   readonly unheard?: readonly string[];
 };
 

@@ -92,6 +92,8 @@ export interface HolderReport extends HolderFitness {
   readonly unheard?: readonly string[];
   /** Addresses whose holders it hears, and finds fit. Absent: an older proxy. */
   readonly witnessed?: readonly string[];
+  /** Addresses for which its command runs now, to take them. Absent: an older proxy. */
+  readonly moving?: readonly string[];
   /** Its beats may be late: it reads a new configuration, or a new process takes its place, which closes its port for a moment. */
   readonly reloads?: boolean;
 }

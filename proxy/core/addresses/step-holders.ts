@@ -41,7 +41,7 @@ import {
   type Writer,
 } from "./holder-state.ts";
 import { isGreetedAgain } from "./isolation.ts";
-import { isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
+import { isBeingMoved, isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
   | { readonly type: "tick" }
@@ -320,7 +320,7 @@ function claimsOf(
     }
     const takes = wanted.get(address)?.id === self || (move?.address === address && move.to.id === self);
     if (!takes || allowed !== "all" || !mayBegin(state, address, members, nowMs, rules)) continue;
-    if (!isSure(state, address, present.get(address), nowMs)) continue;
+    if (!isSure(state, address, present.get(address), nowMs) || isBeingMoved(state, address)) continue;
     if (!present.has(address) && isWitnessed(state, address)) continue;
     const term = state.terms.get(address) ?? 0;
     const way = term === 0 ? "asking" : wayToTake(state, rules);

@@ -2,7 +2,7 @@
  * Proxies tell one another of the holders that they hear. So one that has lost only its link to a holder leaves the address
  * where it is. Pure.
  */
-import { BEAT_MS, MAX_SILENT_MS, SILENT_MS, UNROUTED_MS, type HolderState } from "./holder-state.ts";
+import { BEAT_MS, MAX_SILENT_MS, SILENT_MS, silentLimitMs, UNROUTED_MS, type HolderState } from "./holder-state.ts";
 
 /** Short enough that nobody vouches for a dead holder any more when it counts as silent. */
 const FRESH_MS = SILENT_MS - BEAT_MS;
@@ -32,6 +32,12 @@ export function isWitnessed({ peers, witnessedMs, seenMs }: HolderState, address
   );
   return isTold || (isLink && holders.length > 0 && seenMs - lastMs <= MAX_SILENT_MS);
 }
+
+/** Returns whether another living proxy is taking the address by a command. Of two commands, either may take effect last. */
+export const isBeingMoved = ({ peers, seenMs }: HolderState, address: string): boolean =>
+  [...peers.values()].some(
+    (peer) => seenMs - peer.heardMs <= silentLimitMs(peer) && peer.report.moving?.includes(address),
+  );
 
 /** Returns whether this holder has no host, and a proxy with hosts vouches for a holder. That must be another one. */
 export const isReplaced = ({ own, routedMs, peers, seenMs }: HolderState, address: string): boolean =>

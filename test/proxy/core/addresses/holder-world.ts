@@ -28,6 +28,7 @@ interface Proxy {
   ready: boolean;
   /** A host to which it sends requests answers late. */
   doubts?: boolean;
+  moving?: readonly string[];
   prospect?: Prospect;
   leaving: boolean;
   shares: readonly SharedAddress[];
@@ -128,7 +129,17 @@ export class HolderWorld {
     how: Partial<
       Pick<
         Proxy,
-        "routed" | "serves" | "writes" | "ready" | "leaving" | "shares" | "able" | "barred" | "doubts" | "prospect"
+        | "routed"
+        | "serves"
+        | "writes"
+        | "ready"
+        | "leaving"
+        | "shares"
+        | "able"
+        | "barred"
+        | "doubts"
+        | "prospect"
+        | "moving"
       >
     >,
   ): void {
@@ -206,7 +217,8 @@ export class HolderWorld {
   }
 
   #send(from: NodeId): void {
-    const report = { ...reportOf(this.#of(from).state), witnessed: witnessedBy(this.#of(from).state) };
+    const { state, moving = [] } = this.#of(from);
+    const report = { ...reportOf(state), witnessed: witnessedBy(state), moving };
     for (const to of this.ids) {
       if (to === from || this.#random(100) < this.loss) continue;
       this.#beats.push({ atMs: this.nowMs + 1 + this.#random(15), from, to, report });

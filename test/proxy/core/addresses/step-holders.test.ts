@@ -478,3 +478,17 @@ it("a proxy still knows after a reload that another one has stalled", () => {
   const snapshot = snapshotOf({ ...newHolderState(9000), peers: new Map([[SECOND, peer]]) });
   expect(restoredState(snapshot, 500).peers.get(SECOND)?.stalledMs).toBe(-1500);
 });
+
+it("a proxy that becomes ready leaves an address to one whose command runs already, while that one lives", () => {
+  const world = new HolderWorld(3, 1);
+  for (const id of world.ids) world.change(id, { ready: false, barred: true });
+  world.run(SETTLED_MS);
+  world.change(THIRD, { ready: true, moving: ["10.0.0.100"] });
+  world.run(NOTICED_MS);
+  world.change(FIRST, { ready: true });
+  world.run(CALM_MS);
+  expect(world.layout()).toEqual([[THIRD]]);
+  world.kill(THIRD);
+  world.run(NOTICED_MS);
+  expect(world.layout()).toEqual([[FIRST]]);
+});
