@@ -123,7 +123,7 @@ export class Gossiper {
   #record(peer: NodeId, result: TransportResult<"gossip">): void {
     const rejected = result.type === "failed" && result.kind === "rejected" && result.code !== "HS_MESSAGE_VERSION";
     if (rejected) this.#refusals.set(peer, result.reason);
-    else if (result.type === "answer") this.#refusals.delete(peer);
+    else this.#refusals.delete(peer);
   }
 }
 

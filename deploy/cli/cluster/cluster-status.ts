@@ -34,6 +34,7 @@ import { dialledProxies } from "./dialled-proxies.ts";
 import type { ClusterSnapshot } from "./cluster-client.ts";
 
 export const ONLY_THERE = "is only for its own machine";
+export const NO_GOSSIP = "it runs, but exchanges no messages with";
 
 type Unshown = "pools" | "sees" | "clockDeviationMs" | "health" | "reason" | "agrees";
 
@@ -173,10 +174,11 @@ export const hasOtherPools = (config: Pick<Config, "pools">, { pools }: Pick<Vie
 function heardOf(
   id: string,
   view: View,
-  reason: string,
+  silence: string,
   isHidden: boolean,
 ): Pick<ProxyAnswer, "health" | "agrees" | "reason"> {
-  const { health = "unknown", agrees = null } = entryOf(view, id) ?? {};
+  const { health = "unknown", agrees = null, reason: refusal = null } = entryOf(view, id) ?? {};
+  const reason = refusal === null ? silence : `${NO_GOSSIP} ${view.self}: ${refusal}; ${silence}`;
   if (health === "unknown") return { health: isHidden ? "unknown" : "down", agrees: null, reason };
   // Proxies compare only their pools.
   return {

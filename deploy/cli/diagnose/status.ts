@@ -9,7 +9,7 @@ import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { STILL_ROUTED, strandedText } from "../../../proxy/status/findings/address-findings.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
-import { clusterStatus, isAsWanted, type ClusterStatus } from "../cluster/cluster-status.ts";
+import { clusterStatus, isAsWanted, NO_GOSSIP, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
@@ -35,6 +35,7 @@ interface StatusOptions extends CommandOptions {
 
 const WATCH_MS = 1000;
 const CUT_OFF = "Only one proxy answers, so this machine may be cut off while the others serve";
+const REFUSED = "Other proxies run, but do not talk to this one, so it is not known here whether they serve";
 const CLEAR = "\u001B[H\u001B[2J";
 
 export function statusCommand(command: Command, context: CommandContext): void {
@@ -134,7 +135,8 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
   const reason = [`its state is ${state}`, elsewhere ?? trouble, onlyAtText(unserved)]
     .filter((text) => text !== null)
     .join(": ");
-  const doubt = mayBeCutOff(status) ? `. ${CUT_OFF}` : "";
+  const isRefused = status.proxies.some((proxy) => proxy.reason?.startsWith(NO_GOSSIP));
+  const doubt = mayBeCutOff(status) ? `. ${isRefused ? REFUSED : CUT_OFF}` : "";
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason: `${reason}${doubt}` });
 }
 

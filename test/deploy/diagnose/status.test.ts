@@ -282,6 +282,12 @@ describe("status", () => {
     expect(out).toMatch(/proxy-2 +down +127\.0\.0\.1:\d+: it is proxy-1/);
   });
 
+  test("says why a proxy that runs counts as down", async () => {
+    const proxies = [{ id: "proxy-1" }, { id: "proxy-2", health: "down", reason: "certificate has expired" }];
+    const { out } = await status(configOf([await proxy({}, { self: "proxy-1", proxies }), await nobody()], [1, 2]));
+    expect(out).toMatch(/proxy-2 +down +it runs, but exchanges no messages with proxy-1: certificate has expired/);
+  });
+
   test("does not call the proxy of another machine down whose admin address is on loopback", async () => {
     const more = { self: "proxy-1", proxies: [{ id: "proxy-1" }, { id: "proxy-2", health: "up", agrees: true }] };
     const file = configOf([await proxy({}, more), await nobody(), await nobody()], [1, 2]);
