@@ -7,7 +7,7 @@ import { HotspareError } from "../../shared/errors.ts";
 import { exitDespiteThreads } from "../../shared/runtime/kill-self.ts";
 import { keepReloadSignal } from "../../shared/runtime/reload-signal.ts";
 import { requireSqlite } from "../../shared/runtime/system-sqlite.ts";
-import { isForgiven } from "../../shared/runtime/timer-slips.ts";
+import { isForgiven } from "../../shared/runtime/callback-slips.ts";
 import { limitV8YoungGeneration } from "../../shared/runtime/v8-heap.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { systemRandom } from "../../shared/random.ts";

@@ -206,7 +206,10 @@ export class AppPool implements Pool {
   /** The client of a request that fails its check must not find its write. */
   #commit(calls: PoolCalls | null, write: Parameters<PoolAccess["write"]>[0]): Promise<Written> {
     if (this.#watch === null || calls?.forgives !== true || calls.request === null) return this.#access.write(write);
-    return calls.checksOver().then(() => this.#access.write(write));
+    return calls.checksOver().then((hasOverlapped) => {
+      if (hasOverlapped) this.#watch?.slips.overlapped(calls);
+      return this.#access.write(write);
+    });
   }
 
   /** Fastify drops an error of a hook that runs after the answer, so nobody would learn that the write is missing. */

@@ -132,7 +132,7 @@ export class AppServer {
       SAFE_METHODS.has(request.method) ? null : pool.scopeOf(request);
     if (isOfUser) {
       blameApplication(() => PoolCalls.present);
-      PoolCalls.forgiveTimers();
+      PoolCalls.forgiveCallbacks();
       watchWrites(server.fastify, { failedWrites: server.failedWrites, access: options.access, writerOf });
       watchLostParts(server.fastify, (part, request) => slips.lost(part, pool.scopeOf(request)?.calls, request));
       watchSilentRoutes(server.fastify, { clock, isHeld }, (by, request) => {

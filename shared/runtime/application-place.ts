@@ -144,9 +144,12 @@ export function abortedPlaces(error: unknown): readonly string[] {
   return places.some(isOwn) ? [] : places.filter((place) => !isLibrary(place));
 }
 
-/** Returns whether a timer of the application has thrown, and the whole stack shows that no function of Hotspare was cut short. */
-export const isOfOwnTimer = (error: Error): boolean =>
-  abortedPlaces(error).length > 0 && /\(node:internal\/timers:\d+:\d+\)$/.test(error.stack ?? "");
+/** The last frame of a stack that begins where Node.js calls one function. An event may have further listeners, also Hotspare's. */
+const CALLS_BACK = /[ (]node:(?:internal\/(?:timers|fs\/(?:read\/context|dir)|crypto\/\w+)|fs|dns):\d+:\d+\)?$/;
+
+/** Returns whether a callback of the application has thrown, and the whole stack shows that no function of Hotspare was cut short. */
+export const isOfOwnCallback = (error: Error): boolean =>
+  abortedPlaces(error).length > 0 && CALLS_BACK.test(error.stack ?? "");
 
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {

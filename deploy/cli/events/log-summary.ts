@@ -24,7 +24,7 @@ import {
   SOCKET_UNAWAITED,
   STEP_RENAMED,
   SLIP_WAITED,
-  TIMER_FAILED,
+  CALLBACK_FAILED,
   VALUE_MISSED,
   VALUES_MISSING,
   WRITE_KEYLESS,
@@ -258,8 +258,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
         );
       return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
-    [TIMER_FAILED]: (fields) =>
-      mistake(`${prefixOf("method" in fields ? requestOf(fields) : fields["request"])}a timer failed`, fields),
+    [CALLBACK_FAILED]: (fields) =>
+      mistake(`${prefixOf("method" in fields ? requestOf(fields) : fields["request"])}a callback failed`, fields),
     [SLIP_INSIDE]: (fields) =>
       mistake(`${prefixOf(fields["request"])}an async function inside a write or read failed`, fields),
     [THREAD_BUSY]: (fields) =>

@@ -15,6 +15,8 @@ const OF_RESULT: ReadonlySet<string> = new Set(["value", "lsn", "replayed"]);
 const TAKE_VALUE = "Write const { value } = await pool.write(…)";
 const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
 const COMMENT = /^\s*\/?\*.*|(?:^|\s)\/\/.*/;
+/** Such code lets calls overlap on purpose. */
+const CONCURRENT = /\bPromise\.|\.(?:then|catch)\(|\bvoid |\bawait \w+\s*(?:[;,)}]|$)/m;
 const IN_LISTS =
   "in a worker or job pool.read returns one list of rows for each statement. Write const [rows] = await pool.read(…), or const [[row]] for the first row";
 
@@ -84,6 +86,25 @@ export function missedInLists(place: string, lists: readonly (readonly object[])
       (isTakenForRow && tested.test(text)),
   );
   return found === undefined ? null : { place: found.place, reason: IN_LISTS };
+}
+
+/** For a route that writes while one of its reads still runs. @param place of the route. */
+export function missedInHelper(place: string): MissedValue | null {
+  const { lines } = takenAt(place);
+  const depth = lines[0]?.text.search(/\S/) ?? 0;
+  const end = lines.findIndex(({ text }, at) => at > 0 && /\S/.test(text.slice(0, depth + 1)));
+  const route = end === -1 ? lines : lines.slice(0, end);
+  const source = route.map(({ text }) => text).join("\n");
+  if (CONCURRENT.test(source)) return null;
+  for (const { text, place: here } of route) {
+    const [, name, helper] = /\b(?:const|let) (\w+)(?::[^=]+)?\s*=\s*([a-z][\w.]*)\(/.exec(text) ?? [];
+    if (name !== undefined && new RegExp(String.raw`\bif ?\(!?${name}\b`).test(source))
+      return {
+        place: here,
+        reason: `the route writes before its read has ended. Is an \`await\` missing before ${helper}(…)?`,
+      };
+  }
+  return null;
 }
 
 interface Line {

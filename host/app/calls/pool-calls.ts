@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { noteCaller, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
-import { forgiveTimerSlips } from "../../../shared/runtime/timer-slips.ts";
+import { forgiveCallbackSlips } from "../../../shared/runtime/callback-slips.ts";
 import { forgiveOwnErrors, noteFailure, type FailureOwner } from "./unhandled-failures.ts";
 
 /** A call that was not awaited. */
@@ -58,7 +58,7 @@ export interface PoolCallsOptions {
 
 /** Stands for the call if the application itself has thrown. */
 export const OWN_CODE = "an async function";
-export const OWN_TIMER = "the callback of a timer";
+export const OWN_CALLBACK = "a callback";
 
 /** So many calls are remembered whose results nobody has used yet. */
 const MAX_UNUSED = 100;
@@ -106,10 +106,10 @@ export class PoolCalls {
     return calls.#ownerOf({ call, trace: null, isOwn: false, step: steps.getStore() }, null);
   };
 
-  /** From now on a slip in a timer counts like one in an `async` function that nobody awaits. */
-  static forgiveTimers(): void {
-    forgiveTimerSlips(() => {
-      const owner = PoolCalls.#presentOwner(OWN_TIMER);
+  /** From now on a slip in a callback counts like one in an `async` function that nobody awaits. */
+  static forgiveCallbacks(): void {
+    forgiveCallbackSlips(() => {
+      const owner = PoolCalls.#presentOwner(OWN_CALLBACK);
       // An owner tells its failures apart by their promises.
       const key = Promise.resolve();
       return owner === undefined ? null : (error) => owner.unhandled(key, error);
@@ -232,14 +232,15 @@ export class PoolCalls {
 
   /**
    * Lets a check without `await` end before a write begins, if the check waits for nothing but a read. Callers go on in the
-   * order in which they came. @throws the first failure that nobody handles
+   * order in which they came. Returns whether there was such a read. @throws the first failure that nobody handles
    */
-  async checksOver(): Promise<void> {
+  async checksOver(): Promise<boolean> {
     const reads = [...this.#running].filter(({ call }) => call === "pool.read");
     while (reads.some((read) => this.#running.has(read))) await this.#nextEnd();
     await (this.#turn ??= nextTurn().then(() => void (this.#turn = null)));
     const failure = this.firstSlip?.failure;
     if (failure) throw failure.error;
+    return reads.some((read) => !this.#unused.has(read));
   }
 
   /** Tells of the failures that nobody handles, forgets them, and returns the first; `null`: none. */

@@ -5,9 +5,9 @@ import type { Log } from "../../../shared/log.ts";
 import { nearestPlace, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
-import { OWN_TIMER, type PoolCalls, type Slip } from "./pool-calls.ts";
+import { OWN_CALLBACK, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
-import type { MissedValue } from "./missed-value.ts";
+import { missedInHelper, type MissedValue } from "./missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
@@ -17,7 +17,7 @@ export const SLIP_FAILED = "an await is missing: a call of the pool failed, and 
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
-export const TIMER_FAILED = "a timer of the application failed";
+export const CALLBACK_FAILED = "a callback of the application failed";
 export const LISTENER_FAILED = "a listener of the application failed";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const JOB_DROPPED = "a job of the application was not added";
@@ -70,7 +70,7 @@ export class SlipLog {
   failed({ call, place, failure, isAwaited }: Slip, request: FastifyRequest | string | null): void {
     const route = place === null && request !== null && typeof request === "object" ? placeOfRoute(request) : undefined;
     const fields = { err: failure?.error, call, place, route, isAwaited, ...fieldsOf(request) };
-    this.#log.error(fields, call === OWN_TIMER ? TIMER_FAILED : SLIP_FAILED);
+    this.#log.error(fields, call === OWN_CALLBACK ? CALLBACK_FAILED : SLIP_FAILED);
   }
 
   /** `request`: method and path; `null`: none. */
@@ -181,6 +181,13 @@ export class SlipLog {
     this.#returns.add(place);
     const missed = find(place);
     if (missed !== null) this.#log.warn({ ...missed, request }, VALUE_MISSED);
+  }
+
+  /** The request has begun a write while one of its functions still waited for a read. */
+  overlapped(calls: PoolCalls): void {
+    if (calls.route === null || !this.#isNew(calls.route, VALUE_MISSED)) return;
+    const missed = missedInHelper(calls.route);
+    if (missed !== null) this.#log.warn({ ...missed, request: calls.request }, VALUE_MISSED);
   }
 
   /** No error, because the write has committed. */

@@ -118,7 +118,8 @@ export class WorkerClient implements WorkerPool {
     for (const [at, query] of queries.entries()) {
       const before = queries[at - 1];
       const followsGap = typeof before === "string" && this.#missing.find(before, []) !== null;
-      if (typeof query === "string" && followsGap && !STATEMENT.test(query))
+      const first: unknown = Array.isArray(query) ? query[0] : query;
+      if (typeof first === "string" && followsGap && !STATEMENT.test(first))
         throw misuse(`statement ${at + 1} is no SQL. ${WITH_VALUES}`);
       if (typeof query === "string") continue;
       if (typeof query === "function")

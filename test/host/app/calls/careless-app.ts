@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import assert from "node:assert";
 import { EventEmitter, once } from "node:events";
-import { createReadStream } from "node:fs";
+import { createReadStream, readFile } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
@@ -100,6 +100,15 @@ export default (async (app, { pool }) => {
     const { how } = request.params;
     void requireUser(request, how);
     return await pool.write(how === "keyed" ? "intruder" : request, add("intruder"));
+  });
+  const findBook = async (request: FastifyRequest): Promise<unknown> => await pool.read(request, () => undefined);
+  app.post("/unfound", async (request, reply) => {
+    const book: unknown = findBook(request);
+    if (!book) return reply.code(404).send();
+    return await pool.write(request, add("unfound"));
+  });
+  app.post("/typo-in-a-callback", (_request, reply) => {
+    readFile("/nowhere/a.json", "utf8", (_error, text) => void reply.send(JSON.parse(text)));
   });
   app.post("/in-order", (request) =>
     Promise.all([

@@ -88,6 +88,7 @@ it.each([
   ["/whole-result", "`changes` is in its `value`", "result.changes"],
   ["/field-of-result", "`id` is in its `value`", "{ id }"],
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
+  ["/unfound", "missing before findBook(…)", "findBook"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
   ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/promise-in-sql", "[object Promise]", "pool.write"],
@@ -130,7 +131,7 @@ it.each(["end", "write"])(
     await until(() => logged.length > 0);
     const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
     const place = placeOf("/object-in-a-timer/:how", "setTimeout");
-    expect(shown).toContain(`POST /object-in-a-timer/${how}: a timer failed at ${place}`);
+    expect(shown).toContain(`POST /object-in-a-timer/${how}: a callback failed at ${place}`);
   },
 );
 
@@ -757,6 +758,12 @@ it.each(["plain", "reading", "keyed"])("a check without `await` stops the write 
 it("the writes of a request keep their order while they wait for its read", async () => {
   expect(await post("/in-order")).toBe("200");
   expect((await names()).slice(-3)).toEqual(["in order 1", "in order 2", "in order 3"]);
+});
+
+it("a slip in a callback of node:fs fails only its request", async () => {
+  expect(await post("/typo-in-a-callback")).toBe("500");
+  await until(() => logged.length > 0);
+  expect(logged[0]?.place).toContain(placeOf("/typo-in-a-callback", "readFile"));
 });
 
 it("a piped stream that fails after its client has left ends no host", async () => {

@@ -127,6 +127,7 @@ export default runJobs({
   sloppy: {
     retries: 0,
     run: async ({ data, step, complete }) => {
+      if (data === "apart") await complete("select ?, ?", ["x", 1]);
       if (data === "flat") await complete("select ?", 7 as never);
       if (data === "after") {
         await complete();

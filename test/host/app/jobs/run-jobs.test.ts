@@ -59,10 +59,11 @@ test("a job fails when it does not await its end, or gives two steps one name", 
 });
 
 test("a job that passes wrong values to complete is told so in its own words, with its line", async () => {
-  for (const data of ["flat", "few", "promise"]) await add("sloppy", { data });
+  for (const data of ["flat", "apart", "few", "promise"]) await add("sloppy", { data });
   await ended();
   const found = (await jobs()).map(({ error }) => error).join("\n");
   expect(found).toContain("A statement with values is a list: [sql, value, …]");
+  expect(found).toContain("statement 2 is no SQL");
   expect(found).toContain("is of the type Promise. Is an `await` missing?");
   const lacking = errors.filter(({ statement }) => String(statement).endsWith("-- few"));
   expect(lacking.map(({ place }) => place)).toEqual([expect.stringMatching(/job-worker\.ts:\d+/)]);

@@ -1,8 +1,8 @@
 /**
- * Keeps a host alive after a typo in the callback of a timer, which would end one host after the other. An error that an
+ * Keeps a host alive after a typo in the callback of a timer or of `node:fs` and the like, which would end one host after the other. An error that an
  * application throws on purpose still ends the process, because programs use a timer for just that.
  */
-import { isOfOwnTimer } from "./application-place.ts";
+import { isOfOwnCallback } from "./application-place.ts";
 
 /** Returns who hears of a slip in the code that runs at present; `null`: nobody, so the process ends. */
 type SlipHearer = () => ((error: Error) => void) | null;
@@ -17,12 +17,12 @@ const heard = new WeakSet<Error>();
 /** A listener of `uncaughtException` that ends the process must ask this first. */
 export const isForgiven = (error: unknown): boolean => forgiven !== null && error === forgiven;
 
-export function forgiveTimerSlips(present: SlipHearer): void {
+export function forgiveCallbackSlips(present: SlipHearer): void {
   if (isForgiving) return;
   isForgiving = true;
   process.on("uncaughtExceptionMonitor", (error, origin) => {
     const isSlip = origin === "uncaughtException" && SLIPS.some((kind) => error instanceof kind);
-    const hear = isSlip && !heard.has(error) && isOfOwnTimer(error) ? present() : null;
+    const hear = isSlip && !heard.has(error) && isOfOwnCallback(error) ? present() : null;
     forgiven = hear === null ? null : error;
     if (hear === null) return;
     heard.add(error);
