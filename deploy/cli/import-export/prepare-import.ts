@@ -28,6 +28,7 @@ import { copyCounters } from "./copy-counters.ts";
 import { countDerived, digestTexts } from "./source/count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
+import { brokenReference } from "./source/broken-references.ts";
 import { lostRules, lostSettings } from "./source/lost-rules.ts";
 import { matchTables, type MatchedTable } from "./match-tables.ts";
 import { findBrokenTrigger } from "./source/mend-triggers.ts";
@@ -61,7 +62,7 @@ export interface PreparedImport {
   readonly content: Sha256;
   readonly tables: readonly ImportedTable[];
   readonly absent: readonly string[];
-  /** On rules and settings of the file that the application lacks. */
+  /** On rules and settings of the file that the application lacks, and on its foreign keys. */
   readonly warnings: readonly string[];
   /** The highest LSN in the rows, as reported by the application; 0: it stores none. */
   readonly newestLsn: number;
@@ -139,9 +140,13 @@ class Rehearsal {
         : { type: "changes", schema: fingerprint, changeset: readFileSync(changesFile(folder, index)) };
     const content = this.#content.digest("hex") as Sha256;
     const [{ database }, names] = [this.#state, tables.map(({ name }) => name)];
+    const references = [...names, ...absent].flatMap((name) => {
+      const reason = brokenReference(database, name);
+      return reason === null ? [] : [`Table ${name} of the application: ${reason}`];
+    });
     return {
       content,
-      warnings: [...lostRules(source, database, names), ...lostSettings(source, database, derived)],
+      warnings: [...references, ...lostRules(source, database, names), ...lostSettings(source, database, derived)],
       tables: imported,
       absent,
       newestLsn,

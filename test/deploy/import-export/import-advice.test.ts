@@ -234,3 +234,22 @@ it("import names an index, a view, NOT NULL and AUTOINCREMENT that the applicati
   const lost = ["index on (a)", "NOT NULL for a", "AUTOINCREMENT", "view v"];
   expect([code, err.split("\n")]).toEqual([0, lost.map((text) => expect.stringContaining(text))]);
 });
+
+it("import names a foreign key to a table that a migration has dropped", async () => {
+  const sql = "create table post (id integer primary key, editor integer references users_old (id))";
+  makeFile(pool.path("old.db"), sql);
+  makeApp(pool.path("app.mjs"), [{ id: "post", sql }]);
+  expect((await importFile("old.db", "--schema")).out).toContain("refers to the missing table users_old");
+  for (const options of [["--dry-run"], []])
+    expect((await importFile("old.db", ...options)).err).toContain("refers to the missing table users_old");
+});
+
+it.each([
+  ["", true],
+  ["create unique index by_name on p (name)", false],
+])("import --schema names a foreign key to a column that is not unique: %j", async (index, isNamed) => {
+  const tables =
+    "create table p (id integer primary key, name); create table c (id integer primary key, p references p (name))";
+  makeFile(pool.path("old.db"), `${tables}; ${index}`);
+  expect((await importFile("old.db", "--schema")).out.includes("no unique key of p")).toBe(isNamed);
+});

@@ -10,6 +10,7 @@ import { historyTablesOf } from "../../../../host/store/schema/history-tables.ts
 import { findViolations } from "../../../../host/store/schema/schema-rules.ts";
 import { foldName, quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { COLUMN_NAME, isColumn, partsOf } from "./column-text.ts";
+import { brokenReference } from "./broken-references.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
 import { searchSettings } from "./count-derived.ts";
 import { mendTriggers } from "./mend-triggers.ts";
@@ -44,7 +45,29 @@ export function findProblems(source: SourceFile, without: readonly string[] = []
     return reason === null ? [] : [{ type, name, reason, suggestion: null }];
   });
   const kept = triggers.filter(({ name }) => !refused.has(`trigger ${name}`));
-  return [...problems, ...mended, ...doubts, ...indexFlaws([...tables.tables, ...kept.map(({ sql }) => sql)])];
+  const references = referenceFlaws(source, definitions, tables.tables);
+  return [
+    ...problems,
+    ...mended,
+    ...doubts,
+    ...references,
+    ...indexFlaws([...tables.tables, ...kept.map(({ sql }) => sql)]),
+  ];
+}
+
+/** `tables`: as they will be. A suggestion may give a table the key that a reference lacks. */
+function referenceFlaws(
+  source: SourceFile,
+  definitions: readonly Definition[],
+  tables: readonly string[],
+): readonly SchemaProblem[] {
+  using database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
+  for (const sql of tables) tryToCreate(database, sql);
+  return definitions.flatMap(({ type, name }) => {
+    const reason =
+      type === "table" && brokenReference(database, name) !== null ? brokenReference(source.database, name) : null;
+    return reason === null ? [] : [{ type, name, reason, suggestion: null }];
+  });
 }
 
 /** The triggers that write a full-text table or R-Tree have rules that none of them breaks alone. */
