@@ -69,11 +69,13 @@ const unreadableReasons = ({ hosts }: ClusterSnapshot): readonly string[] =>
 
 /** Two releases may share a record version. Nothing then shuts the older one out, and nothing above names it. */
 const olderPrograms = ({ hosts }: ClusterSnapshot): readonly string[] =>
-  hosts.flatMap(({ report }) =>
-    report === null || report.version.localeCompare(programVersion(), "en", { numeric: true }) >= 0
-      ? []
-      : [`${report.host} runs Hotspare ${releaseOf(report)}, not ${programVersion()}: see hotspare upgrade check`],
-  );
+  hosts.flatMap(({ host, report }) => {
+    if (report === null) return [`${host.id} does not answer, so its version is not known: start it, or remove it`];
+    const isOlder = report.version.localeCompare(programVersion(), "en", { numeric: true }) < 0;
+    return isOlder
+      ? [`${report.host} runs Hotspare ${releaseOf(report)}, not ${programVersion()}: see hotspare upgrade check`]
+      : [];
+  });
 
 function textOf({ pool, host, from, to, raised, slot }: Finished): string {
   if (raised) return `pool ${pool} is written in version ${to} from slot ${slot} on, instead of ${from} (by ${host})`;

@@ -9,6 +9,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { RECORD_FORMATS, rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
+import { freePorts } from "../../cluster/free-ports.ts";
 import { mountMessages } from "../../mount-messages.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { Answer, Request } from "../../../shared/wire/messages.ts";
@@ -197,6 +198,15 @@ describe("upgrade finish", () => {
   test("says so if the upgrade is finished already", async () => {
     finish = () => ({ from: 2, to: 2, raised: false, slot: 0 });
     expect((await run("finish")).out).toContain("is already written in version 2");
+  });
+
+  test("names a stopped host, also if there is nothing to raise", async () => {
+    finish = () => ({ from: 2, to: 2, raised: false, slot: 0 });
+    const [listen, control] = await freePorts(2);
+    const stopped = `{ id: stopped, listen: "127.0.0.1:${listen}", control: "127.0.0.1:${control}", data: ./other }`;
+    writeFileSync(file, readFileSync(file, "utf8").replace("./data }]", `./data }, ${stopped}]`));
+    const { code, err } = await run("finish");
+    expect([code, err]).toEqual([69, expect.stringContaining("stopped does not answer")]);
   });
 
   test("names a host whose older program reads the newest records, too", async () => {
