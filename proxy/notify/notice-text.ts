@@ -18,6 +18,7 @@ export interface NoticeSource {
   readonly self: string;
 }
 
+const UNTOLD = "This ended before a message could tell you of it.";
 const MAX_SUBJECT = 160;
 const MAX_BODY = 16_384;
 
@@ -53,7 +54,7 @@ function partOf(entry: NoticeEntry): string {
   const headline = lineOf(headlineOf(entry));
   if (notice === null || kind === "over" || entry.now !== undefined) return headline;
   const detail = notice.detail === "" ? [] : [lineOf(notice.detail)];
-  if (kind === "passed") return [headline, ...detail].join("\n");
+  if (kind === "passed") return [headline, ...(notice.lastsMs > 0 ? [UNTOLD] : []), ...detail].join("\n");
   const steps = notice.steps.map(({ order, because, command }, at) => {
     const line = `${at + 1}. ${lineOf([order, because].filter((text) => text !== "").join(" "))}`;
     return command === null ? line : `${line}\n   ${lineOf(command)}`;

@@ -114,7 +114,9 @@ export function withDue(
   nowMs: number,
 ): Matter {
   const { notice, sinceMs, goneMs } = matter;
-  if (goneMs !== null || nowMs - sinceMs < notice.lastsMs) return matter;
+  // Another proxy may have seen it earlier, and told it.
+  const hasLasted = nowMs - sinceMs >= notice.lastsMs || places.some((to) => isOpen(told(to)));
+  if (goneMs !== null || !hasLasted) return matter;
   return { ...matter, due: new Map(places.map((to) => [to, openAfter(told(to))])) };
 }
 

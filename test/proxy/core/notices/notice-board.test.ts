@@ -330,3 +330,12 @@ it("people get no all-clear while an outage hides a matter", () => {
   site.isHidden = () => false;
   expect(site.run(120).told).toEqual(["begun: Jobs wait.", "over: Jobs wait."]);
 });
+
+it("a proxy that saw an outage later tells nothing of the pool that came back last", () => {
+  const site = new Site("proxy-1");
+  site.found = [{ ...DOWN, kind: "outage" }];
+  site.run(30).start("proxy-2");
+  site.run(58).found = [{ ...notice("One pool is left."), kind: "outage" }];
+  site.run(4).found = [];
+  expect(site.run(900).told).toEqual([BEGUN, OVER]);
+});
