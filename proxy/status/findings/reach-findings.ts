@@ -1,19 +1,20 @@
 /** Hosts that some proxies reach and others do not. Each proxy alone would call them well, or dead. Pure. */
-import { trouble, warning } from "./finding-line.ts";
+import { passingError, trouble, warning } from "./finding-line.ts";
 import { bad, namesOf, step, warn, type Finding } from "./finding.ts";
 import type { JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { isDataRejected } from "../../../shared/tls/reported-concerns.ts";
 import { hasExpired, MISTRUST, SHUT_OUT } from "../../../shared/wire/eligibility.ts";
 
-export function partlyReached({ hosts, proxies, pools: own }: JudgedView): readonly Finding[] {
+export function partlyReached({ hosts, proxies, addresses, pools: own }: JudgedView): readonly Finding[] {
   // Proxies learn of a death one after the other.
   if (own.some(({ state }) => state === "taking-over")) return [];
   return hosts.flatMap(({ id: host, offline = null }) => {
     const seeing = (verdict: string) => proxies.filter(({ sees }) => sees?.[host] === verdict);
     const [blind, others] = [seeing("down"), seeing("up")];
     if (offline !== null || blind.length === 0 || others.length === 0) return [];
-    const serves = [...own, ...others.flatMap(({ pools }) => pools ?? [])].some(({ primary }) => primary === host);
+    const served = [...own, ...others.flatMap(({ pools }) => pools ?? [])].filter(({ primary }) => primary === host);
+    const serves = served.length > 0;
     const text = `${namesOf(blind)} cannot reach ${host}, although ${namesOf(others)} can`;
     const harm = serves
       ? `${host} serves. Requests that arrive at ${namesOf(blind)} wait for a while, then they fail with 503.`
@@ -24,7 +25,15 @@ export function partlyReached({ hosts, proxies, pools: own }: JudgedView): reado
       "It runs. Look at firewalls and routes. On that machine:",
       "hotspare doctor",
     );
-    const line = warning("network", text, cure, { follows: [[trouble.network, trouble.node(host)]] });
+    const links = { follows: [[trouble.network, trouble.node(host)]] };
+    // A balancer avoids such a proxy. The clients of its floating address cannot.
+    const held = addresses.find(
+      ({ holder, pool }) => blind.some(({ id }) => id === holder) && served.some(({ id }) => (pool ?? id) === id),
+    );
+    const line =
+      held === undefined
+        ? warning("network", text, cure, links)
+        : passingError("network", `${text}; requests to ${held.ip} fail, because ${held.holder} has it`, cure, links);
     return [{ ...(serves ? bad : warn)(`${text}.`, harm, look), lines: [line] }];
   });
 }

@@ -530,11 +530,24 @@ test("the status page, like the doctor, does not count a holder whose machine ha
 
 describe("where only some proxies reach a host, the page names them", () => {
   /** Returns the findings of a proxy beside another one that sees the hosts so. */
-  const foundBeside = (world: World, sees: Record<string, string>, primaryId: string | null) => {
+  const foundBeside = (world: World, sees: Record<string, string>, primaryId: string | null, holder?: string) => {
     // Alone it has no majority for a takeover.
     const alone = statusOf(world);
     const status = {
       ...alone,
+      addresses: holder
+        ? [
+            {
+              ip: "10.0.0.100/32",
+              on: null,
+              pool: null,
+              holder,
+              problem: null,
+              rival: null,
+              unable: [],
+            },
+          ]
+        : [],
       pools: alone.pools.map((pool) => (pool.primary ? pool : { ...pool, state: "waiting" })),
     };
     const [own] = status.proxies;
@@ -554,6 +567,14 @@ describe("where only some proxies reach a host, the page names them", () => {
       .after(1)
       .heard(B, report(B, { fence: fence(A, 1), slot: 12 }, { candidate: false }));
     expect(JSON.stringify(foundBeside(world, { [A]: "down" }, null))).toContain("move its pools to host-c");
+  });
+
+  test.each([
+    ["proxy-9", "error"],
+    [undefined, "warning"],
+  ])("if the holder of an address is %s, the doctor has the level %s", (holder, level) => {
+    const lines = foundBeside(followed(), { [A]: "down" }, null, holder).flatMap((found) => found.lines ?? []);
+    expect(lines.find(({ subject }) => subject === "network")?.level).toBe(level);
   });
 
   test("at a proxy that reaches all", () => {
