@@ -10,8 +10,8 @@ export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
   readonly reason: string;
-  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`: its name changes. */
-  readonly kind?: "change" | "repeated" | "unawaited" | "step";
+  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`: its name changes. `empty`: its result. */
+  readonly kind?: "change" | "repeated" | "unawaited" | "step" | "empty";
 }
 
 interface Watch {
@@ -121,6 +121,15 @@ export function findRepeatedStep(name: string, { callee, hasToken }: JobCaller):
     tellOnce({ place, reason: "give it the same name in each attempt", kind: "step" });
 }
 
+/** Call it with the result of each step. */
+export function findEmptiedResult(job: string, step: string, result: unknown): void {
+  const kind = Object.prototype.toString.call(result).slice("[object ".length, -1);
+  if (!["Response", "Map", "Set"].includes(kind)) return;
+  const cure = kind === "Response" ? "Check its status in the step, and return the body" : "Return a list or an object";
+  const reason = `step ${step} of job ${job} has returned a ${kind}, which becomes {}. ${cure}`;
+  tellOnce({ place: null, reason, kind: "empty" }, `${job} ${kind}`);
+}
+
 /** Returns `undefined` if the call was judged before. */
 function unjudgedPlace(callee: Maker["callee"]): string | null | undefined {
   // The line takes some time to find.
@@ -135,9 +144,9 @@ function unjudgedPlace(callee: Maker["callee"]): string | null | undefined {
 const differsEachAttempt = (source: string, hasToken: boolean): boolean =>
   MAKES_NEW.test(source) || (hasToken && /(?:^|[{(+])\s*(?:job\.)?token\b/.test(source));
 
-export function tellOnce(found: DroppedJob): void {
+export function tellOnce(found: DroppedJob, key = found.place): void {
   const watch = shared[KEY];
-  if (watch === undefined || watch.places.has(found.place) || watch.places.size >= MAX_PLACES) return;
-  watch.places.add(found.place);
+  if (watch === undefined || watch.places.has(key) || watch.places.size >= MAX_PLACES) return;
+  watch.places.add(key);
   watch.tell(found);
 }

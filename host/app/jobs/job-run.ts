@@ -7,7 +7,7 @@ import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { currentJob, runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
-import { findDroppedJobs, findRepeatedStep, findReturnedStatement } from "../calls/dropped-jobs.ts";
+import { findDroppedJobs, findEmptiedResult, findRepeatedStep, findReturnedStatement } from "../calls/dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -246,6 +246,7 @@ export class JobRun {
       throw this.#wrong(`step ${title} was called, but ${this.#over ?? (this.#end === null ? LOST : COMPLETED)}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await this.calls.wholeStep(work)) ?? null;
+    findEmptiedResult(this.claim.name, title, result);
     // The end of the job has removed its steps, and no attempt follows that could need the result.
     if (this.#end !== null) return (await this.#end.then(() => result)) as Result;
     const text = this.#textOf(title, result);

@@ -13,6 +13,7 @@ import {
   JOB_DROPPED,
   JOB_KEYLESS,
   JOB_UNAWAITED,
+  JSON_EMPTY,
   KEY_DOUBTFUL,
   OBJECT_IN_TEXT,
   STEP_RENAMED,
@@ -44,7 +45,13 @@ export interface AppWorkerSlotOptions {
 /** Maximum time that a worker may take to stop. */
 const STOP_MS = 5000;
 
-const SLIPS = { change: CHANGE_DROPPED, repeated: JOB_KEYLESS, unawaited: JOB_UNAWAITED, step: STEP_RENAMED };
+const SLIPS = {
+  change: CHANGE_DROPPED,
+  repeated: JOB_KEYLESS,
+  unawaited: JOB_UNAWAITED,
+  step: STEP_RENAMED,
+  empty: JSON_EMPTY,
+};
 
 const nothing = (): void => undefined;
 

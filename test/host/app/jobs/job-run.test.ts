@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import type { WorkerPool } from "../../../../host/app/app-worker.ts";
+import { onDroppedJob } from "../../../../host/app/calls/dropped-jobs.ts";
 import { JobEnds } from "../../../../host/app/jobs/job-ends.ts";
 import { JobRun } from "../../../../host/app/jobs/job-run.ts";
 import type { Job, RunningJob } from "../../../../host/app/jobs/job.ts";
@@ -181,4 +182,16 @@ test("a job is not completed while a call without await may still fail", async (
   read.resolve();
   await until(async () => (await kept.clock.pass(10), run.isEnded));
   await performed;
+});
+
+test("a step that returns the response of fetch is named", async () => {
+  const reasons: string[] = [];
+  onDroppedJob(({ reason }) => void reasons.push(reason), { hasHandlers: false });
+  const { kept, run } = attempt(() => undefined);
+  let isDone = false;
+  void run
+    .perform({ run: ({ step }) => step("charge", () => new Response(null, { status: 404 })) })
+    .then(() => (isDone = true));
+  await until(() => kept.clock.pass(10).then(() => isDone));
+  expect(reasons).toEqual([expect.stringContaining("step charge of job pay has returned a Response")]);
 });
