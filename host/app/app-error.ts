@@ -144,8 +144,10 @@ export function explainMissingTable(_request: unknown, _reply: unknown, error: u
 
 export function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
   const { log, method, originalUrl: path, headers } = request;
-  const place = nearestPlace(thrown) ?? placeOfRoute(request);
-  log.error({ err, method, path, place, requestId: headers[REQUEST_HEADER] }, "a request failed");
+  const place = nearestPlace(thrown);
+  // Without a line of its own the error may be of a hook, too.
+  const where = place === null ? { place: placeOfRoute(request), isOfRoute: true } : { place };
+  log.error({ err, method, path, ...where, requestId: headers[REQUEST_HEADER] }, "a request failed");
 }
 
 /** Fastify reports the failure of an `onResponse` hook only in its log of all requests, which is off. */

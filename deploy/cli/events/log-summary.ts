@@ -220,7 +220,12 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       news(`${text(node)} made a checkpoint of pool ${text(pool)} at slot ${text(slot)} in ${text(durationMs)} ms`),
     "two attempts at a request ended without a response": (fields) =>
       trouble(`${requestOf(fields)}: two attempts ended without a response`),
-    "a request failed": (fields) => mistake(`${requestOf(fields)} failed`, fields),
+    "a request failed": (fields) =>
+      mistake(
+        `${requestOf(fields)} failed`,
+        fields,
+        fields["isOfRoute"] === true && fields["place"] ? " or in a hook of that route" : "",
+      ),
     "a job of the application failed": (fields) => {
       const { job, id, attempt, call } = fields;
       if (fields["isLate"] === true && typeof call !== "string")

@@ -220,9 +220,9 @@ class LocalRun {
       if (isServed) servedMs = Math.min(servedMs, this.#clock.monotonicMs());
       const isAlone = this.#config.hosts.length === 1 || this.#clock.monotonicMs() - servedMs > STANDBY_MS;
       if (isServed && (isAlone || pools.every(isKept))) return pools;
-      const late = this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
+      const late = !isServed && this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
       if (late && !told) this.#report.note(`not served after ${PATIENCE_MS / 1000} s. Check the logs in ${this.#logs}`);
-      told = late;
+      told ||= late;
       await sleep(this.#clock, POLL_MS, signal).catch(() => undefined);
     }
     return [];
