@@ -59,7 +59,8 @@ export function serviceOf(
   const writer = writers.toSorted(compareWriters)[0] ?? null;
   // Where only short messages get through, a proxy hears the others, but not that another host has taken over.
   const isStranded = writer !== null && !writer.writes && state.seenMs - writer.wroteMs >= READY_MS;
-  const isRefused = isShutOut(state.own, tls);
+  // By their handshakes proxies would find an expired CA seconds apart, and the last one would seem the best.
+  const isRefused = isShutOut(state.own, tls) || hasExpired(state.own, "data", "ca");
   // Some clients ignore certificates, so it matters only while another proxy has a better one.
   const isWorse =
     hasExpired(state.own, "public") &&

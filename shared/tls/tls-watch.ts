@@ -158,7 +158,8 @@ class TlsWatch {
   /** The certificates of a cluster often expire together. A node that noticed it last would attract addresses and pools. */
   #lookAtExpiry(nowMs: number): void {
     const { identity, clock } = this.#options;
-    const times = certificatesIn(identity.material.cert).map(({ validToDate }) => validToDate.getTime() - nowMs);
+    const { cert, ca } = identity.material;
+    const times = certificatesIn(`${cert}\n${ca ?? ""}`).map(({ validToDate }) => validToDate.getTime() - nowMs);
     const leftMs = Math.min(...times.filter((ms) => ms >= 0));
     this.#expiry?.();
     this.#expiry = leftMs < 2 * POLL_MS ? clock.after(leftMs + 1, () => this.#tellConcerns()) : null;

@@ -55,15 +55,16 @@ export const MISTRUST = "get no new connection, because one rejects the certific
 /** Captures the configuration keys. It must match from the start, because the concern about refused files quotes these words. */
 const EXPIRED_CONCERN = /^([\w., ]+): the certificate of .* expired on /;
 
-/** Returns whether the certificate that the node shows has expired. A node that distrusts its clock cannot tell. */
+/** Returns whether the certificate that the node shows has expired, or its CA. A node that distrusts its clock cannot tell. */
 export const hasExpired = (
   report: Partial<Pick<HostReport, "certificates" | "quarantined">>,
   section: "data" | "public" = "data",
+  file: "cert" | "ca" = "cert",
 ): boolean =>
   !isQuarantined(report) &&
   (report.certificates ?? []).some(
     ({ reason, isRejected }) =>
-      isRejected && EXPIRED_CONCERN.exec(reason)?.[1]?.includes(`tls.${section}.cert`) === true,
+      isRejected && EXPIRED_CONCERN.exec(reason)?.[1]?.includes(`tls.${section}.${file}`) === true,
   );
 
 /** Returns whether the host has the pool in its configuration, and will take part in it in a moment. */

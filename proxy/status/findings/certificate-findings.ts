@@ -66,7 +66,12 @@ export function certificateFindings(
   const isHidden = ({ reason }: Concern): boolean =>
     hosts.some(({ id, health }) => health === "up" && reason.includes(`${NO_NEW_CONNECTIONS} ${id},`));
   const isKnown = all.some((one) => one.isRejected && !isOfTrial(one));
-  const rejected = all.filter((one) => one.isRejected && (!isOfTrial(one) || (!isKnown && isHidden(one))));
+  // OpenSSL says of a good certificate that it has expired, if its CA has.
+  const hasOldCa = all.some(({ isRejected, reason }) => isRejected && authorityCure(reason) !== null);
+  const isByCa = ({ reason }: Concern): boolean => hasOldCa && /rejects the certificate of .*has.expired/i.test(reason);
+  const rejected = all.filter(
+    (one) => one.isRejected && !isByCa(one) && (!isOfTrial(one) || (!isKnown && isHidden(one))),
+  );
   // Pools count as served then, but no client gets through.
   const up = proxies.filter(({ health }) => health === "up");
   const isShut = up.length > 0 && up.every(({ id }) => rejected.some((one) => one.id === id && shutsClientsOut(one)));

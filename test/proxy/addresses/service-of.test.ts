@@ -153,3 +153,10 @@ it("a reloaded proxy counts the time for which its old process has lacked a pool
   const { usedRouted, waiting } = serviceOf(state, SELF, { ...SERVING, earlier }, { data: null }, peers);
   expect([usedRouted, waiting]).toEqual([true, earlier]);
 });
+
+it("a proxy whose CA has expired is unfit for addresses before a handshake has failed", () => {
+  const { state } = new World().atWork();
+  const reason = "tls.control.ca, tls.data.ca: the certificate of CN=ca expired on 2026-01-01T00:00:00.000Z";
+  const expired = { ...state, own: { ...state.own, certificates: [{ reason, isRejected: true }] } };
+  expect(serviceOf(expired, SELF, SERVING, { data: { cert: "c", key: "k", ca: "a" } }, []).usedRouted).toBe(false);
+});

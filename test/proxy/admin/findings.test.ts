@@ -1,5 +1,6 @@
 /** The sentence at the top of the page, for each kind of trouble, from the core's own state. */
 import { describe, expect, test } from "vitest";
+import { parseNodeId } from "../../../shared/ids.ts";
 import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { findings } from "../../../proxy/status/findings/findings.ts";
 import { UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
@@ -541,7 +542,7 @@ describe("where only some proxies reach a host, the page names them", () => {
               ip: "10.0.0.100/32",
               on: null,
               pool: null,
-              holder,
+              holder: parseNodeId(holder),
               problem: null,
               rival: null,
               unable: [],
@@ -614,4 +615,15 @@ test("the page of a proxy that hears neither of two others says that it may be c
   };
   expect(page("down")).toContain(`${status.self} may be cut off from the others, and sees:`);
   expect(page("up")).not.toContain("cut off");
+});
+
+test("the only step for an expired CA is to renew it", () => {
+  const status = statusOf(followed());
+  const certificates = [
+    "proxy-1 rejects the certificate of host-a: certificate has expired",
+    "tls.control.ca: the certificate of CN=ca expired on 2026-01-01T00:00:00.000Z",
+  ].map((reason) => ({ reason, isRejected: true }));
+  const found = findings({ ...status, hosts: status.hosts.map((host) => ({ ...host, certificates })) });
+  const steps = found.find(({ headline }) => headline === "Nodes reject a certificate.")?.steps;
+  expect(steps?.map(({ order }) => order)).toEqual([expect.stringMatching(/^Renew the CA/)]);
 });
