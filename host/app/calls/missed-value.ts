@@ -2,7 +2,7 @@
  * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. It
  * reads the source, so that the results stay as they are. In doubt it finds nothing.
  */
-import { fieldOfAwaited, sourceAt } from "./source-text.ts";
+import { fieldOfAwaited, isTested, sourceAt } from "./source-text.ts";
 
 export interface MissedValue {
   readonly place: string;
@@ -13,7 +13,9 @@ export interface MissedValue {
 const MAX_LINES = 30;
 const OF_RESULT: ReadonlySet<string> = new Set(["value", "lsn", "replayed"]);
 const TAKE_VALUE = "Write const { value } = await pool.write(…)";
-const TAKEN = /\bconst (?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
+const ALWAYS_OBJECT = `it is an object, whatever your function returns. ${TAKE_VALUE}`;
+const TAKEN =
+  /(?:\b(?:const|let|var) |^\s*|\btry ?\{ ?)(?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
 const COMMENT = /^\s*\/?\*.*|(?:^|\s)\/\/.*/;
 /** Such code lets calls overlap on purpose. */
 const CONCURRENT = /\bPromise\.|\.(?:then|catch)\(|\bvoid |\bawait \w+\s*(?:[;,)}]|$)/m;
@@ -27,16 +29,23 @@ export function missedInWrite(place: string, value: unknown): MissedValue | null
   const inValue = (field: string): string => `\`${field}\` is in its \`value\`. ${TAKE_VALUE}`;
   const taken = fields.find(isOfValue);
   if (taken !== undefined) return { place, reason: inValue(taken) };
+  if (isTested(place)) return { place, reason: ALWAYS_OBJECT };
+  const compared =
+    fields.includes("value") &&
+    scopeOf("value", lines).find(
+      ({ text }) => /(?<![\w.])value ?[!=]== ?undefined/.test(text) && !/\bnull\b/.test(text),
+    );
+  if (compared) return { place: compared.place, reason: "`value` is null if your function returns undefined" };
   if (name === undefined) return null;
   const scope = scopeOf(name, lines);
   const isUnderstood = scope.some(({ text }) => new RegExp(String.raw`\b${name}\??\.value\b`).test(text));
   for (const { text, place: here } of scope) {
     const field = new RegExp(String.raw`(?<![\w.])${name}\??\.(\w+)`).exec(text)?.[1];
     if (field !== undefined && isOfValue(field)) return { place: here, reason: inValue(field) };
-    if (new RegExp(String.raw`\bif ?\(!?${name}\)`).test(text))
+    // A variable that is assigned in a `try` or an `if` may be tested for that.
+    if (!(isUnderstood && isAssigned(lines)) && new RegExp(String.raw`\bif ?\(!?${name}\)`).test(text))
       return { place: here, reason: `it is an object, also if the row is missing. ${TAKE_VALUE}` };
-    if (!isUnderstood && usesAsValue(name, text))
-      return { place: here, reason: `it is an object, whatever your function returns. ${TAKE_VALUE}` };
+    if (!isUnderstood && usesAsValue(name, text)) return { place: here, reason: ALWAYS_OBJECT };
   }
   return null;
 }
@@ -128,11 +137,15 @@ function takenAt(place: string) {
 
 const namesIn = (list: string): readonly string[] => list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "");
 
+/** Whether the variable was declared before, as outside a `try`. */
+const isAssigned = ([first]: readonly Line[]): boolean => /^\s*\w+\s*=|\btry ?\{ ?\w+\s*=/.test(first?.text ?? "");
+
 /** Ends where another function may have a variable of that name. */
 function scopeOf(name: string, lines: readonly Line[]): readonly Line[] {
   const declared = new RegExp(String.raw`\b(?:const|let) \[*${name}\b|\b${name}\b[^=.]*=>`);
   const depth = lines[0]?.text.search(/\S/) ?? 0;
-  const hasLeft = (text: string): boolean => /^\s*\}/.test(text) && text.search(/\S/) < depth;
+  const closing = isAssigned(lines) ? /^\}|^\s*\}[);,]/ : /^\s*\}/;
+  const hasLeft = (text: string): boolean => closing.test(text) && text.search(/\S/) < depth;
   const end = lines.findIndex(({ text }, at) => at > 0 && (declared.test(text) || hasLeft(text)));
   return end === -1 ? lines : lines.slice(0, end);
 }

@@ -48,14 +48,27 @@ function codeAt(place: string): { readonly bare: string; readonly at: number } {
   return { bare: source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)), at };
 }
 
-/** Returns `field` for a call in `(await call(…)).field`; otherwise `null`. */
-export function fieldOfAwaited(place: string): string | null {
+/** Returns the code before and behind the call at a place, without texts and comments. */
+function aroundCall(place: string): readonly [before: string, behind: string] {
   const { bare, at } = codeAt(place);
-  if (!/[^\w$>)\]]\(\s*await [\w.]*$/.test(bare.slice(0, at))) return null;
   const call = bare.slice(at);
   let depth = 0;
   const end = [...call.matchAll(/[()]/g)].find(([bracket]) => (depth += bracket === "(" ? 1 : -1) === 0);
-  return (end && /^\)\s*\)\??\.(\w+)/.exec(call.slice(end.index))?.[1]) ?? null;
+  return [bare.slice(0, at), end === undefined ? "" : call.slice(end.index + 1)];
+}
+
+/** Returns `field` for a call in `(await call(…)).field`; otherwise `null`. */
+export function fieldOfAwaited(place: string): string | null {
+  const [before, behind] = aroundCall(place);
+  return /[^\w$>)\]]\(\s*await [\w.]*$/.test(before) ? (/^\s*\)\??\.(\w+)/.exec(behind)?.[1] ?? null) : null;
+}
+
+/** Returns whether the whole result of a call is a condition, as in `if (!(await call(…)))` and `(await call(…)) ?? …`. */
+export function isTested(place: string): boolean {
+  const [before, behind] = aroundCall(place);
+  if (/^\s*\)(?:\s*\??\.|\[)/.test(behind)) return false;
+  if (/(?:\bif ?\(|!)[\s(]*await [\w.]*$/.test(before)) return true;
+  return /[^\w$>)\]]\(\s*await [\w.]*$/.test(before) && /^\s*\)\s*(?:\?|[!=]=|[<>]|&&|\|\|)/.test(behind);
 }
 
 /** Returns the code that would have run after the place, up to the end of its function and without inner functions. */

@@ -47,9 +47,18 @@ it.each([
   ["return (\n  await pool.write(request, (db) => {\n    return add(db);\n  })\n).lastInsertRowid;", true],
   ["const id = (await pool.write(request, add)).value.lastInsertRowid;", false],
   ["const id = unwrap(await pool.write(request, add)).lastInsertRowid;", false],
+  ["if (!(await pool.write(request, (db) => take(db)))) return 409;", true],
+  ["if (await pool.write(request, take)) return 200;", true],
+  ["return (await pool.write(request, take)) ?? 404;", true],
+  ["if (!(await pool.write(request, take)).value) return 409;", false],
+  ["if (unwrap(await pool.write(request, take)) === 1) return 200;", false],
+  ["  try {\n    ok = await pool.write(request, take);\n  } catch {}\n  if (!ok) return 409;", true],
+  ["  try {\n    ok = await pool.write(request, take);\n  } catch {}\n  if (ok) return ok.value;", false],
+  ["let made = await pool.write(request, add);\nreturn made.lastInsertRowid;", true],
+  ["const { value } = await pool.write(request, take);\nif (value === undefined) return 404;", true],
   ["return (await pool.read(request, add)).value;", true],
   ["return (await pool.read(request, add)).lastInsertRowid;", false],
-])("the host names a field that is taken without a variable in %j: %s", (source, isNamed) => {
+])("the host names a misread result in %j: %s", (source, isNamed) => {
   const file = join(folder, `route-${(files += 1)}.js`);
   writeFileSync(file, source);
   const before = source.slice(0, source.search(/write|read/)).split("\n");
