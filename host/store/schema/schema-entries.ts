@@ -99,7 +99,7 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
 
 /** An application that does not know even the first entry is no older one. */
 function solutionOf(id: string, position: number, entries: readonly SchemaEntry[]): string {
-  if (id.startsWith(IMPORT_MARK)) return "run the same import again";
+  if (id.startsWith(IMPORT_MARK)) return "run the same import again. If you have, wait until this host has applied it";
   if (isOfServer(id))
     return "the pool belongs to a server: give it `run` and `data` again, or start `hotspare up` with --run and --data";
   if (position > 0) return "run the application's newest version on this host, or restore the entry if it was removed";

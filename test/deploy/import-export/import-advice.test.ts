@@ -253,3 +253,11 @@ it.each([
   makeFile(pool.path("old.db"), `${tables}; ${index}`);
   expect((await importFile("old.db", "--schema")).out.includes("no unique key of p")).toBe(isNamed);
 });
+
+it("import --schema names a view that needs a function of the former program", async () => {
+  makeFile(
+    pool.path("old.db"),
+    "create table t (k text not null primary key); create view v as select * from t where k regexp 'a'",
+  );
+  expect((await importFile("old.db", "--schema")).out).toMatch(/a pool cannot read it: no such function: regexp/i);
+});

@@ -121,7 +121,8 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
     const reason =
       violationOf(source, definition.sql, definition) ??
       unwritten(definition, definitions) ??
-      misdirected(source, definition);
+      misdirected(source, definition) ??
+      missingFunction(source, definition);
     if (reason === null) return [];
     const suggestion = definition.type === "table" && !isVirtual(definition) ? suggestTable(source, definition) : null;
     const { type, name } = definition;
@@ -129,6 +130,16 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
     const advice = isCollated ? (isReferenced(source, name) ? NUMBERED : COMPARE) : "";
     return [{ type, name, reason: `${reason}${advice}`, suggestion }];
   });
+}
+
+/** SQLite looks for the functions of a view only when somebody reads it. The former program may have defined them. */
+function missingFunction({ database }: SourceFile, { type, name }: Definition): string | null {
+  try {
+    if (type === "view") database.prepare(`select * from ${quoteName(name)}`);
+    return null;
+  } catch (error) {
+    return /^no such (?:function|collation)/.test(reasonOf(error)) ? `a pool cannot read it: ${reasonOf(error)}` : null;
+  }
 }
 
 const NAME = /"(?:[^"]|"")*"|'(?:[^']|'')*'|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+/.source;
