@@ -205,7 +205,7 @@ export class AppPool implements Pool {
 
   /** The client of a request that fails its check must not find its write. */
   #commit(calls: PoolCalls | null, write: Parameters<PoolAccess["write"]>[0]): Promise<Written> {
-    if (this.#watch === null || calls?.forgives !== true || calls.request === null) return this.#access.write(write);
+    if (this.#watch === null || calls?.forgives !== true || calls.route === null) return this.#access.write(write);
     return calls.checksOver().then((hasOverlapped) => {
       if (hasOverlapped) this.#watch?.slips.overlapped(calls);
       return this.#access.write(write);

@@ -105,15 +105,15 @@ export function missedInHelper(place: string): MissedValue | null {
   const route = end === -1 ? lines : lines.slice(0, end);
   const source = route.map(({ text }) => text).join("\n");
   if (CONCURRENT.test(source)) return null;
-  for (const { text, place: here } of route) {
+  const tested = route.flatMap(({ text, place: here }) => {
     const [, name, helper] = /\b(?:const|let) (\w+)(?::[^=]+)?\s*=\s*([a-z][\w.]*)\(/.exec(text) ?? [];
-    if (name !== undefined && new RegExp(String.raw`\bif ?\(!?${name}\b`).test(source))
-      return {
-        place: here,
-        reason: `the route writes before its read has ended. Is an \`await\` missing before ${helper}(…)?`,
-      };
-  }
-  return null;
+    return name !== undefined && new RegExp(String.raw`\bif ?\(!?${name}\b`).test(source) ? [{ here, helper }] : [];
+  });
+  const [first, second] = tested;
+  if (first === undefined) return null;
+  const helpers = tested.map(({ helper }) => `${helper}(…)`).join(" or ");
+  const reason = `the route writes before its read has ended. Is an \`await\` missing before ${helpers}?`;
+  return { place: second === undefined ? first.here : place, reason };
 }
 
 interface Line {

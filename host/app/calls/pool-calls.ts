@@ -64,6 +64,8 @@ export const OWN_CALLBACK = "a callback";
 const MAX_UNUSED = 100;
 /** A loop of the application may call the pool until its job has ended. */
 const MAX_ROUNDS = 100;
+/** A write waits for so many of the oldest reads. */
+const MAX_CHECKS = 16;
 
 const storage = new AsyncLocalStorage<PoolCalls>();
 const steps = new AsyncLocalStorage<StepErrors>();
@@ -79,6 +81,8 @@ export class PoolCalls {
   lastFailure: Slip["failure"] = null;
   readonly #options: PoolCallsOptions;
   readonly #running = new Set<Running>();
+  /** The reads among them. */
+  readonly #reads = new Set<Running>();
   /** Traced calls whose results nobody has used. */
   readonly #unused = new Set<Running>();
   /** Failures that nobody handles, by their promise. */
@@ -86,7 +90,7 @@ export class PoolCalls {
   /** Failures of this moment: Node.js says in the next one whether somebody handles them. */
   #fresh = 0;
   #hasBegun = false;
-  #idle: (() => void) | null = null;
+  #end: PromiseWithResolvers<void> | null = null;
   /** Simultaneous writes wait for the same turn, so that a deposed host refuses them together. */
   #turn: Promise<void> | null = null;
 
@@ -235,7 +239,7 @@ export class PoolCalls {
    * order in which they came. Returns whether there was such a read. @throws the first failure that nobody handles
    */
   async checksOver(): Promise<boolean> {
-    const reads = [...this.#running].filter(({ call }) => call === "pool.read");
+    const reads = [...this.#reads].slice(0, MAX_CHECKS);
     while (reads.some((read) => this.#running.has(read))) await this.#nextEnd();
     await (this.#turn ??= nextTurn().then(() => void (this.#turn = null)));
     const failure = this.firstSlip?.failure;
@@ -292,6 +296,7 @@ export class PoolCalls {
     caller: PoolCalls,
   ): Promise<Value> {
     this.#running.add(running);
+    if (running.call === "pool.read") this.#reads.add(running);
     try {
       const value = await run();
       this.hasWritten ||= running.call === "pool.write";
@@ -305,7 +310,9 @@ export class PoolCalls {
       throw error;
     } finally {
       this.#running.delete(running);
-      this.#idle?.();
+      this.#reads.delete(running);
+      this.#end?.resolve();
+      this.#end = null;
     }
   }
 
@@ -326,14 +333,7 @@ export class PoolCalls {
   }
 
   #nextEnd(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const others = this.#idle;
-    this.#idle = () => {
-      this.#idle = null;
-      others?.();
-      resolve();
-    };
-    return promise;
+    return (this.#end ??= Promise.withResolvers()).promise;
   }
 }
 
