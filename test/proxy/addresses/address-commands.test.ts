@@ -23,8 +23,10 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "hotspare-move-"));
   [aheadMs, ended] = [0, 0];
   const file = join(folder, "hotspare.yaml");
-  const [self, onAnswer] = [parseNodeId("proxy-1"), (): void => void (ended += 1)];
-  commands = new AddressCommands({ self, clock, env: process.env, file, onAnswer });
+  // A command of the last test may end during this one.
+  const onAnswer = (): void => void (ended += Number(commands === own));
+  const own = new AddressCommands({ self: parseNodeId("proxy-1"), clock, env: process.env, file, onAnswer });
+  commands = own;
   writeFileSync(
     join(folder, "move.sh"),
     '#!/bin/sh\necho "$*" >> calls\n[ ! -e broken ] || { echo "no right"; exit 3; }\n[ "$2" = move ] || cat where 2>&-; exit 0\n',
