@@ -153,3 +153,12 @@ function leastLoaded(members: readonly Member[], holders: Holders): Member | und
 
 const loadOf = ({ id }: Member, holders: Holders): number =>
   [...holders.values()].filter((holder) => holder.id === id).length;
+
+/** Returns a text that changes with each holder, and with the fitness of each proxy. */
+export const layoutOf = (members: readonly Member[], addresses: readonly string[]): string =>
+  [
+    ...members.map(
+      ({ id, fitness: { ready, routed, leaving, able } }) => `${id} ${ready} ${routed} ${leaving} ${able.join()}`,
+    ),
+    ...[...presentHolders(members, addresses)].map(([address, { id }]) => `${address} ${id}`),
+  ].join("\n");

@@ -6,6 +6,7 @@ import type { NodeId } from "../../../shared/ids.ts";
 import {
   allowedAlone,
   evenMove,
+  layoutOf,
   mayHold,
   presentHolders,
   wantedHolders,
@@ -19,6 +20,7 @@ import {
   FIRST_GAP_MS,
   gapAfter,
   LISTEN_MS,
+  MAX_SILENT_MS,
   mayHaveBeenTaken,
   PASSING_MS,
   routedFor,
@@ -73,7 +75,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
     joinedMs: !isAlone && heard.aloneMs !== null ? nowMs : heard.joinedMs,
   };
   const claims = claimsOf(told, members, nowMs, rules);
-  const layout = layoutOf(members, rules);
+  const layout = layoutOf(members, rules.addresses);
   const terms = new Map(told.terms);
   for (const [address, term] of claims) terms.set(address, Math.max(term, terms.get(address) ?? 0));
   const announced = new Set([...told.announced].filter((address) => claims.has(address)));
@@ -382,16 +384,13 @@ function mayBegin(
   address: string,
   members: readonly Member[],
   nowMs: number,
-  { proxies }: HolderRules,
+  { proxies, addresses }: HolderRules,
 ): boolean {
   const hearsAll = members.length === proxies.length;
   if ((state.terms.get(address) ?? 0) > 0) return hearsAll || nowMs - state.joinedMs >= SILENT_MS;
+  // All proxies become ready with the first primary, and each would take itself for the only one.
+  const isCalm = layoutOf(members, addresses) === state.layout && nowMs - state.layoutMs >= MAX_SILENT_MS;
+  if (!isCalm && members.some(({ fitness }) => !fitness.ready || !fitness.routed)) return false;
   const isComplete = hearsAll && members.every(({ fitness }) => fitness.able.includes(address));
   return isComplete || nowMs - (state.knownMs.get(address) ?? nowMs) >= LISTEN_MS;
 }
-
-const layoutOf = (members: readonly Member[], { addresses }: HolderRules): string =>
-  [
-    ...members.map(({ id, fitness: { routed, leaving, able } }) => `${id} ${routed} ${leaving} ${able.join()}`),
-    ...[...presentHolders(members, addresses)].map(([address, { id }]) => `${address} ${id}`),
-  ].join("\n");

@@ -484,11 +484,34 @@ it("a proxy that becomes ready leaves an address to one whose command runs alrea
   for (const id of world.ids) world.change(id, { ready: false, barred: true });
   world.run(SETTLED_MS);
   world.change(THIRD, { ready: true, moving: ["10.0.0.100"] });
-  world.run(NOTICED_MS);
-  world.change(FIRST, { ready: true });
+  world.run(CALM_MS);
+  for (const id of [FIRST, SECOND]) world.change(id, { ready: true });
   world.run(CALM_MS);
   expect(world.layout()).toEqual([[THIRD]]);
   world.kill(THIRD);
   world.run(NOTICED_MS);
   expect(world.layout()).toEqual([[FIRST]]);
+});
+
+it.each([1, 2, 3, 4, 5, 6])(
+  "only one of three proxies that become ready together takes a new address: seed %i",
+  (seed) => {
+    const world = new HolderWorld(3, 1, seed);
+    for (const id of world.ids) world.change(id, { ready: false, barred: true });
+    world.run(CALM_MS);
+    for (const id of world.ids) world.change(id, { ready: true });
+    world.run(CALM_MS);
+    expect(world.takeovers).toEqual(["proxy-1 10.0.0.100"]);
+  },
+);
+
+it("a proxy that is ready half a second before the others takes no more than its share", () => {
+  const world = new HolderWorld(3, 2);
+  for (const id of world.ids) world.change(id, { ready: false });
+  world.run(CALM_MS);
+  world.change(THIRD, { ready: true });
+  world.run(500);
+  for (const id of world.ids) world.change(id, { ready: true });
+  world.run(CALM_MS);
+  expect(world.layout()).toEqual([[FIRST], [SECOND]]);
 });
