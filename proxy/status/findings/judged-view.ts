@@ -34,7 +34,7 @@ export const isSilent = ({ health, offline = null }: HostStatus): boolean => hea
 
 interface Viewer {
   readonly self?: string | null;
-  readonly proxies: readonly Pick<ProxyNodeStatus, "id" | "health">[];
+  readonly proxies: readonly Pick<ProxyNodeStatus, "id" | "health" | "reason">[];
 }
 
 /** Several proxies seldom fail at once. The others may serve, and know nothing of what this one sees. */
@@ -44,5 +44,8 @@ export function mayBeCutOff({ proxies }: Pick<Viewer, "proxies">): boolean {
 }
 
 /** Returns a headline with that reservation, if it is needed. */
-export const asSeen = (headline: string, viewer: Viewer): string =>
-  mayBeCutOff(viewer) ? `${viewer.self} may be cut off from the others, and sees: ${headline}` : headline;
+export function asSeen(headline: string, viewer: Viewer): string {
+  if (!mayBeCutOff(viewer)) return headline;
+  const isRefused = viewer.proxies.some(({ reason }) => reason);
+  return `${viewer.self} ${isRefused ? "exchanges no messages with" : "may be cut off from"} the others, and sees: ${headline}`;
+}

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { findings } from "../../../proxy/status/findings/findings.ts";
-import { UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
+import { asSeen, UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { A, B, C, fence, primary, report, RULES, type World } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
@@ -626,4 +626,14 @@ test("the only step for an expired CA is to renew it", () => {
   const found = findings({ ...status, hosts: status.hosts.map((host) => ({ ...host, certificates })) });
   const steps = found.find(({ headline }) => headline === "Nodes reject a certificate.")?.steps;
   expect(steps?.map(({ order }) => order)).toEqual([expect.stringMatching(/^Renew the CA/)]);
+});
+
+test("a proxy that the others refuse does not suspect the network", () => {
+  const others = ["proxy-2", "proxy-3"].map((id) => ({
+    id,
+    health: "down" as const,
+    reason: "certificate has expired",
+  }));
+  const proxies = [{ id: "proxy-1", health: "up" as const, reason: null }, ...others];
+  expect(asSeen("No host serves.", { self: "proxy-1", proxies })).toMatch(/^proxy-1 exchanges no messages with/);
 });
