@@ -8,7 +8,7 @@ import { stillIn } from "./pool-still-running.ts";
 
 /** Hosts report a pool only after each of them has closed it. */
 const SOON =
-  ". If you have just taken it out of hotspare.yaml, try again as soon as hotspare status warns of it. While a host that had the pool is down, that takes ten minutes";
+  ". If you have just taken it out of hotspare.yaml, try again as soon as hotspare status warns of it. While a host that had the pool is down, that takes ten minutes. A pool without data gets no warning, and needs nothing";
 
 export const poolForget: CommandOperation = {
   title: "Forget a pool",

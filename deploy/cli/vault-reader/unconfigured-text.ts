@@ -22,7 +22,9 @@ export function unconfiguredAdvice(
   app: string | null = null,
 ): string {
   const away = awayText(pool, place);
-  if (!hasData) return `no client has written to it: ${away}`;
+  // Hosts report only pools with data, and `pool forget` takes no others.
+  if (!hasData)
+    return isFolder(place) ? `no client has written to it: ${away}` : "nothing, because no client has written to it";
   if (newer !== null)
     return `if its id was changed or its line deleted, write id: ${pool} into every copy of the configuration again; what pool ${newer} has got meanwhile stays in the vault: get it with ${restore(newer, isServer)}; if nobody needs the data of ${pool}, ${away}`;
   if (isServer)

@@ -98,3 +98,7 @@ test("the doctor proposes a folder for the files of a server, and no entry of an
   const advice = unconfiguredAdvice({ ...ORDERS, isServer: true }, null, "/vault");
   expect(advice).toMatch(/--to orders-files, .* with a route that is free$/);
 });
+
+test("pool list tells nobody to forget a pool without data, which the command would refuse", () => {
+  expect(unconfiguredAdvice({ ...ORDERS, hasData: false, writes: 0 }, null, MEMBERS)).toMatch(/^nothing, /);
+});
