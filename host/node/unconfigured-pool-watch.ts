@@ -13,7 +13,7 @@ export interface UnconfiguredPoolWatchOptions {
   readonly vault: Vault;
   /** Returns `knownPools`. */
   readonly known: () => readonly PoolId[];
-  /** Receives the pools with data, after each look. */
+  /** Receives the pools with data, at each look. */
   readonly onLook: (lost: readonly PoolId[]) => void;
   readonly clock: Clock;
   readonly log: Log;
@@ -39,6 +39,9 @@ export class UnconfiguredPoolWatch {
   #told: readonly string[] = [];
   /** Looks in a row that have found a pool with data. */
   #findings = 0;
+  /** Looks in a row that have failed. */
+  #failures = 0;
+  #lost: readonly PoolId[] = [];
 
   constructor(options: UnconfiguredPoolWatchOptions) {
     this.#options = options;
@@ -54,9 +57,13 @@ export class UnconfiguredPoolWatch {
     const { signal } = this.#abort;
     while (!signal.aborted) {
       const names = String(known());
+      // The look may take long or fail, and the warning about a forgotten pool must end all the same.
+      if (this.#lost.length > 0) this.#report(this.#lost);
       const isSettled = await this.#look().catch((error: unknown) => {
-        if (!signal.aborted) log.warn({ reason: reasonOf(error) }, "cannot look for pools that no configuration has");
-        return true;
+        this.#failures += 1;
+        if (!signal.aborted && this.#failures === 1)
+          log.warn({ reason: reasonOf(error) }, "cannot look for pools that no configuration has");
+        return this.#failures > EAGER_LOOKS;
       });
       const untilMs = clock.monotonicMs() + (isSettled ? GAP_MS : UNSETTLED_GAP_MS);
       while (!signal.aborted && clock.monotonicMs() < untilMs && String(known()) === names)
@@ -64,9 +71,15 @@ export class UnconfiguredPoolWatch {
     }
   }
 
+  #report(pools: readonly PoolId[]): void {
+    const known = this.#options.known();
+    this.#lost = pools.filter((pool) => !known.includes(pool));
+    this.#options.onLook(this.#lost.slice(0, MAX_REPORTED));
+  }
+
   /** Returns whether the next look can wait. */
   async #look(): Promise<boolean> {
-    const { vault, known, log, onLook } = this.#options;
+    const { vault, known, log } = this.#options;
     const { found, opened } = await lookForPools(vault, known());
     for (const { pool, records, stateBytes, writtenMs, hasData } of found) {
       if (this.#told.includes(pool) || !hasData) continue;
@@ -77,7 +90,8 @@ export class UnconfiguredPoolWatch {
       );
     }
     this.#told = found.map(({ pool }) => pool);
-    onLook(found.flatMap(({ pool, hasData }) => (hasData ? [pool] : [])).slice(0, MAX_REPORTED));
+    this.#failures = 0;
+    this.#report(found.flatMap(({ pool, hasData }) => (hasData ? [pool] : [])));
     this.#findings = found.some(({ hasData }) => hasData) ? this.#findings + 1 : 0;
     return opened.length === 0 && (this.#findings === 0 || this.#findings > EAGER_LOOKS);
   }

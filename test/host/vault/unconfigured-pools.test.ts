@@ -1,11 +1,15 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { UnconfiguredPoolWatch } from "../../../host/node/unconfigured-pool-watch.ts";
 import { unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
+import { silentLog } from "../../../shared/log.ts";
 import { recordName } from "../../../shared/vault/layout.ts";
 import { MemoryVault } from "../../shared/vault/memory/memory-vault.ts";
 import { Chain } from "../../shared/formats/journal/records.ts";
 import { seededRandom } from "../../shared/vault/test-vaults.ts";
+import { until } from "../../until.ts";
+import { HandClock } from "../replica/hand-clock.ts";
 
 const BEGAN_MS = 1_700_000_000_000;
 
@@ -66,4 +70,25 @@ test("many empty pools do not hide one with data", async () => {
 test("the pool of an existing server is known by its schema", async () => {
   const found = await unconfiguredPools(await vaultWith({ main: 7 }, ["hotspare-program-1"]), []);
   expect(found).toMatchObject([{ hasData: true, isServer: true }]);
+});
+
+test("a host whose look at the vault fails drops a forgotten pool, and soon looks again", async () => {
+  const [vault, clock] = [await vaultWith({ main: 2, shop: 2 }), new HandClock()];
+  let known = [parsePoolId("main")];
+  let lost: readonly string[] = [];
+  const watch = new UnconfiguredPoolWatch({
+    vault,
+    clock,
+    log: silentLog,
+    known: () => known,
+    onLook: (pools) => (lost = pools),
+  });
+  onTestFinished(() => watch.stop());
+  await until(() => lost.includes("shop"));
+  vi.spyOn(vault, "list").mockRejectedValueOnce(new Error("no majority"));
+  known = [parsePoolId("shop")];
+  await clock.pass(2000);
+  expect(lost).toEqual([]);
+  for (let seconds = 0; seconds < 20; seconds += 1) await clock.pass(1000);
+  await until(() => lost.includes("main"));
 });
