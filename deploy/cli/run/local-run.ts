@@ -134,6 +134,8 @@ class LocalRun {
       signals.end();
     }
     if (this.#deleted !== null) throw deletedCluster(this.#config, this.#deleted === "with data");
+    // A node may have ended while only a part of the folder was gone.
+    if (this.#failure && isDeleted(this.#config, this.#logs)) throw deletedCluster(this.#config, false);
     if (this.#failure) throw this.#failure;
     this.#report.note("stopped; no process is left");
   }
@@ -194,6 +196,7 @@ class LocalRun {
   }
 
   #fail(error: HotspareError): void {
+    if (this.#isDeleted()) return;
     this.#failure ??= error;
     this.#ending.abort(error);
   }
