@@ -6,6 +6,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { isKnownLag } from "../../proxy/status/day-history.ts";
 import { RECORD_FORMATS } from "../../shared/formats/journal/record-versions.ts";
 import { programVersion } from "../../shared/runtime/program-version.ts";
 import { SOURCE_MAIN } from "../program.ts";
@@ -52,7 +53,8 @@ const settled = (): Promise<void> =>
     const pool = status?.pools[0];
     return (
       pool?.state === "serving" &&
-      pool.standbys.length === 1 &&
+      // A host is a standby before it has caught up, and `upgrade check` rightly names that as an obstacle.
+      pool.standbys.some(({ lagMs }) => isKnownLag(lagMs)) &&
       status?.hosts.every(({ health }) => health === "up") === true
     );
   }, PATIENCE);
