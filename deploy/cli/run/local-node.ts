@@ -113,7 +113,12 @@ export class LocalNode {
 
   /** @param isUrgent `false`: nobody waits for this start, so a prepared process stays for the next one. */
   start(isUrgent = true): void {
-    if (!existsSync(this.log)) this.#beginLog();
+    if (!existsSync(this.log)) {
+      // New logs would hide from `up` that somebody has deleted the whole folder.
+      if (!existsSync(this.#options.config))
+        return this.#options.ended({ how: "has no configuration", restartMs: null });
+      this.#beginLog();
+    }
     const prepared = isUrgent ? this.#next : null;
     const child = prepared ?? this.#spawn();
     prepared?.stdin?.write("\n");

@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { LocalNode } from "../../../deploy/cli/run/local-node.ts";
@@ -80,4 +80,24 @@ test("the last lines of a process with former code are told apart from those of 
   node.renew("SIGTERM");
   await until(() => (node.readLog(), lines.length === 3));
   expect(lines).toEqual(["runs false", "ends true", "runs false"]);
+});
+
+test("a node whose folder is deleted does not make it anew at its next start", () => {
+  const cluster = mkdtempSync(join(folder, "cluster-"));
+  const delays: (number | null)[] = [];
+  const node = new LocalNode({
+    id: "host-a",
+    kind: "host",
+    config: join(cluster, "hotspare.yaml"),
+    log: join(cluster, "host-a.log"),
+    program: ["sh", "-c", "exit 78"],
+    env: process.env,
+    clock: still,
+    line: () => undefined,
+    ended: ({ restartMs }) => void delays.push(restartMs),
+  });
+  onTestFinished(() => node.stop(0));
+  rmSync(cluster, { recursive: true });
+  node.start();
+  expect([existsSync(cluster), delays]).toEqual([false, [null]]);
 });
