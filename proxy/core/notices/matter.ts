@@ -147,3 +147,10 @@ export function withSuccessor(entry: NoticeEntry, matters: Matters, nowMs: numbe
   const next = there.find(({ goneMs }) => goneMs === null) ?? there.findLast(({ due }) => due.size > 0);
   return next === undefined ? entry : { ...entry, now: next.notice.headline };
 }
+
+/** Whether the last look has found this trouble, under this headline or a later one. */
+export const goesOn = ({ about, notice }: NoticeEntry, matters: Matters): boolean =>
+  [...matters.values()].some(
+    ({ goneMs, notice: found }) =>
+      goneMs === null && (found.about === about || (found.kind !== undefined && found.kind === notice?.kind)),
+  );

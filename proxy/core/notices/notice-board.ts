@@ -9,6 +9,7 @@ import type { NoticeReport } from "../../../shared/wire/notice-report.ts";
 import { presentPeers, stepClaim } from "../gossip/claim.ts";
 import {
   entryOf,
+  goesOn,
   hasHappened,
   isOpen,
   isOver,
@@ -142,8 +143,11 @@ export function look(
       board.self,
       nowMs,
     );
-    lines.set(to, line);
-    if (line.isSending && !(board.lines.get(to)?.isSending ?? false)) messages.push({ to, entries });
+    const begins = line.isSending && !(board.lines.get(to)?.isSending ?? false);
+    // A matter that is away keeps the claim, because it may only flicker. But nobody must be woken for it while it is away.
+    const present = entries.filter((entry) => entry.kind !== "begun" || goesOn(entry, matters));
+    lines.set(to, begins && present.length === 0 ? { ...line, isSending: false } : line);
+    if (begins && present.length > 0) messages.push({ to, entries: present });
   }
   return { board: { ...board, lines }, messages };
 }

@@ -123,6 +123,20 @@ describe("two proxies", () => {
     expect(site.told).toEqual([BEGUN, OVER, BEGUN]);
   });
 
+  it("raise no alarm for what has ended while its message waited", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.found = [DOWN];
+    site.run(62);
+    site.found = [];
+    expect(site.run(300).told).toEqual(["passed: No host serves."]);
+  });
+
+  it("raise an alarm for what is there only at every third look", () => {
+    const site = new Site("proxy-1", "proxy-2");
+    site.run(90, () => (site.found = site.nowMs % 3000 === 0 ? [DOWN] : []));
+    expect(site.told).toEqual([BEGUN]);
+  });
+
   it("tell of a pool that stays down, although the list of such pools keeps changing", () => {
     const site = new Site("proxy-1", "proxy-2");
     for (const names of ["a, b and c", "b and c", "c"]) {
