@@ -393,7 +393,7 @@ export class AddressKeeper {
   }
 
   get #rules(): HolderRules {
-    const { self, config } = this.#options;
-    return holderRulesOf(config(), self, this.#ips);
+    const byCommand = this.#addresses.flatMap(({ ip, move }) => (move === null ? [] : [bareIp(ip)]));
+    return { ...holderRulesOf(this.#options.config(), this.#options.self, this.#ips), byCommand };
   }
 }

@@ -4,7 +4,7 @@
  * serve, and the older claim ends with the next beat that its owner hears. Pure.
  */
 import type { NodeId } from "../../../shared/ids.ts";
-import { READY_MS, UNROUTED_MS, type HolderFitness, type Prospect } from "./holder-state.ts";
+import { READY_MS, UNROUTED_MS, type HolderFitness, type HolderRules, type Prospect } from "./holder-state.ts";
 
 /** What a proxy knows that hears no other one. */
 export interface Solitude {
@@ -82,10 +82,11 @@ export function wantedHolders(members: readonly Member[], addresses: readonly st
 /** Returns the next single move that makes the shares even; `null`: they are. */
 export function evenMove(
   members: readonly Member[],
-  addresses: readonly string[],
+  { addresses, byCommand = [] }: Pick<HolderRules, "addresses" | "byCommand">,
 ): { readonly address: string; readonly to: Member } | null {
   const holders = presentHolders(members, addresses);
-  for (const address of addresses.toReversed()) {
+  const costOf = (address: string): number => Number(byCommand.includes(address));
+  for (const address of addresses.toReversed().toSorted((one, other) => costOf(one) - costOf(other))) {
     const from = holders.get(address);
     const to = leastLoaded(
       members.filter((member) => mayTake(member, address) && member.fitness.routed),

@@ -126,6 +126,8 @@ export interface HolderRules {
   readonly proxies: readonly NodeId[];
   /** All floating addresses, in the order of the configuration. */
   readonly addresses: readonly string[];
+  /** Those that a command moves, which breaks their connections. */
+  readonly byCommand?: readonly string[];
   /** Number of configured pools. Absent: few. */
   readonly pools?: number;
   /** `health.timeout`, which operators raise on busy machines. Absent: the default. */

@@ -304,7 +304,7 @@ function claimsOf(
   if (allowed === "none") return new Map();
   const present = presentHolders(members, addresses);
   const wanted = wantedHolders(members, addresses);
-  const move = nowMs - state.layoutMs < EVEN_MS ? null : evenMove(members, addresses);
+  const move = nowMs - state.layoutMs < EVEN_MS ? null : evenMove(members, rules);
   const hearsAll = members.length === rules.proxies.length;
   const claims = new Map<string, number>();
   for (const address of addresses) {

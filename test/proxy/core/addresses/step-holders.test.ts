@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
+import { evenMove, type Member } from "../../../../proxy/core/addresses/choose-holders.ts";
 import { restoredState, snapshotOf } from "../../../../proxy/core/addresses/holder-snapshot.ts";
 import { newHolderState } from "../../../../proxy/core/addresses/holder-state.ts";
 import { proxyAt, stepHolders } from "../../../../proxy/core/addresses/step-holders.ts";
@@ -407,6 +408,17 @@ describe("the holder of a floating address", () => {
     world.change(THIRD, { ready: true });
     world.run(100);
     expect(world.layout()).toEqual([[THIRD]]);
+  });
+
+  it("changes for even shares at the address whose clients keep their connections", () => {
+    const addresses = ["10.0.0.100", "10.0.1.100"];
+    const fitness = { ready: true, routed: true, leaving: false, shares: [], able: addresses };
+    const members: Member[] = [
+      { id: FIRST, fitness, routedForMs: SETTLED_MS, claims: new Map(addresses.map((address) => [address, 1])) },
+      { id: SECOND, fitness, routedForMs: SETTLED_MS, claims: new Map() },
+    ];
+    const moved = addresses.map((routed) => evenMove(members, { addresses, byCommand: [routed] })?.address);
+    expect(moved).toEqual(addresses.toReversed());
   });
 
   it("does not change because a proxy returns, until the shares are uneven for long", () => {
