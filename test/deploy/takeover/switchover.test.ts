@@ -266,3 +266,12 @@ describe("switchover of a pool that runs a server", () => {
     expect(await switchover("--to", "host-b")).toMatchObject({ code: 69, err: expect.stringMatching(expected) });
   });
 });
+
+test("switchover does not deny that a pool exists while no host can say which ones operators have added", async () => {
+  expect(await switchover("--pool", "added")).toMatchObject({ code: 64 });
+  for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
+  expect(await switchover("--pool", "added")).toMatchObject({
+    code: 69,
+    err: expect.stringContaining("HS_UNREACHABLE"),
+  });
+});
