@@ -1,6 +1,7 @@
 /** Checks whether the right node answers at each configured address. Pure. */
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import type { DoctorFacts, HostFacts, MachineFacts, ProxyFacts, Refusal } from "./facts.ts";
+import { INSTALLED } from "../../terminal/command.ts";
 import { refusingBy } from "./trust.ts";
 import {
   passingError,
@@ -125,22 +126,22 @@ function refusalFinding(
   id: string,
   { cause, reason }: Refusal,
   { at, key, unreached }: { readonly at: string; readonly key: string; readonly unreached: string | null },
-  { machine, own }: DoctorFacts,
+  { machine, own, config }: DoctorFacts,
 ): FindingLine {
+  const unit = `hotspare-${key === "control" ? "host" : "proxy"}@${id}`;
+  const log =
+    config.file === INSTALLED
+      ? `. If it ends again, this says why on its machine: sudo journalctl -u ${unit} -n 20`
+      : "";
   const links = { states: [trouble.node(id)] };
   switch (cause) {
     case "silent":
       // The system still accepts connections for a process that does not run.
-      if (unreached === null && LATE.test(reason))
-        return late(
-          id,
-          { at, unit: `hotspare-${key === "control" ? "host" : "proxy"}@${id}` },
-          own.has(id) ? machine : null,
-        );
+      if (unreached === null && LATE.test(reason)) return late(id, { at, unit }, own.has(id) ? machine : null);
       return passingError(
         SUBJECT,
         `${id} does not answer at ${at}: ${reason}`,
-        `start ${id} and check its log, or ${FIREWALL}. If this address is new in the file, restart ${id}`,
+        `start ${id} and check its log, or ${FIREWALL}. If this address is new in the file, restart ${id}${log}`,
         // Without the vault or its data folder a host ends at its start.
         {
           states: [trouble.node(id)],
