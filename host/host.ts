@@ -329,6 +329,7 @@ class HostStart {
       vault,
       known: () => knownPools(this.#config, this.#begun(this.#operations).decisions),
       onLook: (pools) => control.lostPools(pools),
+      statusRestMs: bucketRestOf(capabilities)?.heardFileMs ?? 0,
       clock,
       log,
     });

@@ -7,6 +7,7 @@ import { reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
+import type { HostStatusFile } from "../../shared/wire/host-status.ts";
 import { lookForPools } from "../vault/unconfigured-pools.ts";
 
 export interface UnconfiguredPoolWatchOptions {
@@ -15,6 +16,8 @@ export interface UnconfiguredPoolWatchOptions {
   readonly known: () => readonly PoolId[];
   /** Receives the pools with data, at each look. */
   readonly onLook: (lost: readonly PoolId[]) => void;
+  /** How long a running host may leave its status file as it is, to save requests to a bucket. */
+  readonly statusRestMs: number;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -29,6 +32,8 @@ const UNSETTLED_GAP_MS = 10_000;
 const EAGER_LOOKS = 90;
 /** How often the host compares the pools of its configuration with those of its last look. */
 const COMPARE_MS = 2000;
+/** A host is silent if its status file has not changed for so much longer than it may rest. */
+const SILENT_MS = 15_000;
 
 /** Each heartbeat carries these names. */
 const MAX_REPORTED = 32;
@@ -42,6 +47,8 @@ export class UnconfiguredPoolWatch {
   /** Looks in a row that have failed. */
   #failures = 0;
   #lost: readonly PoolId[] = [];
+  /** The time in the status file of each host, and when this host first read it there. */
+  readonly #seen = new Map<string, { readonly wallMs: number; readonly sinceMs: number }>();
 
   constructor(options: UnconfiguredPoolWatchOptions) {
     this.#options = options;
@@ -77,10 +84,18 @@ export class UnconfiguredPoolWatch {
     this.#options.onLook(this.#lost.slice(0, MAX_REPORTED));
   }
 
+  #isSilent({ host, wallMs }: HostStatusFile): boolean {
+    const { clock, statusRestMs } = this.#options;
+    const seen = this.#seen.get(host);
+    if (seen?.wallMs === wallMs) return clock.monotonicMs() - seen.sinceMs >= statusRestMs + SILENT_MS;
+    this.#seen.set(host, { wallMs, sinceMs: clock.monotonicMs() });
+    return false;
+  }
+
   /** Returns whether the next look can wait. */
   async #look(): Promise<boolean> {
     const { vault, known, log } = this.#options;
-    const { found, opened } = await lookForPools(vault, known());
+    const { found, opened } = await lookForPools(vault, known(), (status) => this.#isSilent(status));
     for (const { pool, records, stateBytes, writtenMs, hasData } of found) {
       if (this.#told.includes(pool) || !hasData) continue;
       const written = writtenMs === null ? null : new Date(writtenMs).toISOString();

@@ -16,6 +16,7 @@ import { effectiveConfig } from "../../shared/live-config/effective-config.ts";
 import { epoch, slot, type Slot } from "../../shared/position.ts";
 import { journalFolder, parseNumber, poolsFolder, receiptName, shardFolder } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
+import type { HostStatusFile } from "../../shared/wire/host-status.ts";
 import { JournalReader } from "./journal-reader.ts";
 
 export interface UnconfiguredPool {
@@ -45,6 +46,11 @@ export const writesAt = (lsn: number): number => Math.max(0, lsn - SCHEMA_COMMIT
 const MAX_LOOKS = 256;
 /** A host has ended if its status is so much older than the newest one. The clocks of hosts may differ by less. */
 const ENDED_MS = 10 * 60_000;
+/** The same for a host that gives no other sign of life either. */
+const SILENT_ENDED_MS = 15_000;
+
+/** Returns whether the host that wrote this status is known to be silent. */
+type IsSilent = (status: HostStatusFile) => boolean;
 
 /** Returns the pools that a copy of the file and the decisions have, and those that operators forgot on purpose. */
 export const knownPools = (file: Config, decisions: Decisions): readonly PoolId[] => [
@@ -58,25 +64,32 @@ export interface UnknownPools {
   readonly opened: readonly PoolId[];
 }
 
-/** @param known those of `knownPools`. @throws {HotspareError} HS_VAULT_IO */
-export const unconfiguredPools = async (vault: Vault, known: readonly PoolId[]): Promise<readonly UnconfiguredPool[]> =>
-  (await lookForPools(vault, known)).found;
+/**
+ * @param known those of `knownPools`. @param silent hosts that do not answer.
+ * @throws {HotspareError} HS_VAULT_IO
+ */
+export const unconfiguredPools = async (
+  vault: Vault,
+  known: readonly PoolId[],
+  silent: readonly string[] = [],
+): Promise<readonly UnconfiguredPool[]> =>
+  (await lookForPools(vault, known, ({ host }) => silent.includes(host))).found;
 
 /** @throws {HotspareError} HS_VAULT_IO */
-export async function lookForPools(vault: Vault, known: readonly PoolId[]): Promise<UnknownPools> {
+export async function lookForPools(vault: Vault, known: readonly PoolId[], isSilent: IsSilent): Promise<UnknownPools> {
   const unknown = (await listPools(vault)).filter((pool) => !known.includes(pool));
-  const opened = unknown.length === 0 ? [] : await openedPools(vault);
+  const opened = unknown.length === 0 ? [] : await openedPools(vault, isSilent);
   const others = unknown.filter((pool) => !opened.includes(pool));
   const found: (UnconfiguredPool | null)[] = [];
   for (const pool of others.slice(0, MAX_LOOKS)) found.push(await describePool(vault, pool));
   return { found: found.filter((pool) => pool !== null), opened: unknown.filter((pool) => opened.includes(pool)) };
 }
 
-async function openedPools(vault: Vault): Promise<readonly string[]> {
+async function openedPools(vault: Vault, isSilent: IsSilent): Promise<readonly string[]> {
   const hosts = await readHostStatusFiles(vault);
   const newestMs = Math.max(...hosts.map(({ wallMs }) => wallMs));
   return hosts
-    .filter(({ wallMs }) => newestMs - wallMs < ENDED_MS)
+    .filter((status) => newestMs - status.wallMs < (isSilent(status) ? SILENT_ENDED_MS : ENDED_MS))
     .flatMap(({ pools }) => pools.map(({ pool }) => pool));
 }
 

@@ -47,10 +47,13 @@ export async function gatherVaultFacts(
     if (fitness === null) return late;
     const pools: PoolFileFacts[] = [];
     const answering = hosts.filter(({ report }) => report !== null);
+    const silent = hosts.flatMap((one) => (one.report === null ? [one.host.id] : []));
     const [hints, unconfigured] = await Promise.all([
       look(({ vault }) => Promise.all(answering.map((one) => watch(vault, one, context))), []),
       // Without an answer from a host, pools that operators have added are not known.
-      answering.length === 0 ? [] : look(({ vault }) => unconfiguredPools(vault, knownPools(config, decisions)), []),
+      answering.length === 0
+        ? []
+        : look(({ vault }) => unconfiguredPools(vault, knownPools(config, decisions), silent), []),
       look(async ({ vault }) => {
         for (const { id } of config.pools) pools.push(await poolFiles(vault, id));
       }, undefined),

@@ -26,7 +26,8 @@ export async function lostPools(
   if (host === undefined) return [];
   const look = async (): Promise<readonly UnconfiguredPool[]> => {
     const known = knownPools(config, NO_DECISIONS);
-    const found = await withVault(config, { host, clock }, ({ vault }) => unconfiguredPools(vault, known));
+    const silent = hosts.flatMap(({ id, health }) => (health === "down" ? [id] : []));
+    const found = await withVault(config, { host, clock }, ({ vault }) => unconfiguredPools(vault, known, silent));
     const lost = found.filter(({ pool }) => !pools.some(({ id }) => id === pool));
     if (lost.length === 0) return [];
     // Only hosts know which pools operators have added or forgotten.

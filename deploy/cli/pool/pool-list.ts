@@ -24,11 +24,12 @@ async function run(client: ClusterClient, { json }: ListOptions, context: Comman
   const snapshot = await client.requireSnapshot();
   const pools = poolRows(client.config, snapshot);
   const known = knownPools(client.config, snapshot.decisions);
+  const silent = snapshot.hosts.flatMap(({ host, report }) => (report === null ? [host.id] : []));
   // The hosts have answered, even if this machine does not reach the vault.
   const unconfigured = await glanceAtVault(
     client.config,
     context.clock,
-    (vault) => unconfiguredPools(vault, known),
+    (vault) => unconfiguredPools(vault, known, silent),
     [],
   );
   context.print(json ? JSON.stringify({ pools, unconfigured }) : tableOf(pools));

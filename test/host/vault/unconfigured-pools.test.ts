@@ -29,6 +29,12 @@ async function vaultWith(
   return vault;
 }
 
+function writeStatus(vault: MemoryVault, host: string, pool: string, wallMs: number): Promise<void> {
+  const state = { pool, role: "primary", slot: 1, lsn: 1, stateHashes: [], restored: [] };
+  const about = { bootId: "0".repeat(32), version: "0.3.0", tick: 1, wallMs };
+  return writeHostStatusFile(vault, { host, ...about, pools: [state] });
+}
+
 test("a pool in the vault that no configuration has is found with its size and last write", async () => {
   const vault = await vaultWith({ main: 0, shop: 0 });
   expect(await unconfiguredPools(vault, [parsePoolId("main")])).toEqual([
@@ -47,17 +53,12 @@ test("a pool in the vault without any write has no data, whatever hosts stored t
 
 test("a pool in the vault that another host still has in its configuration does not count until that host has ended", async () => {
   const vault = await vaultWith({ main: 0, shop: 0 });
-  const write = (host: string, pool: string, wallMs: number): Promise<void> => {
-    const state = { pool, role: "primary", slot: 1, lsn: 1, stateHashes: [], restored: [] };
-    const about = { bootId: "0".repeat(32), version: "0.3.0", tick: 1, wallMs };
-    return writeHostStatusFile(vault, { host, ...about, pools: [state] });
-  };
   const found = async (): Promise<readonly string[]> =>
     (await unconfiguredPools(vault, [parsePoolId("main")])).map(({ pool }) => pool);
-  await write("host-a", "main", BEGAN_MS);
-  await write("host-b", "shop", BEGAN_MS);
+  await writeStatus(vault, "host-a", "main", BEGAN_MS);
+  await writeStatus(vault, "host-b", "shop", BEGAN_MS);
   expect(await found()).toEqual([]);
-  await write("host-a", "main", BEGAN_MS + 11 * 60_000);
+  await writeStatus(vault, "host-a", "main", BEGAN_MS + 11 * 60_000);
   expect(await found()).toEqual(["shop"]);
 });
 
@@ -80,6 +81,7 @@ test("a host whose look at the vault fails drops a forgotten pool, and soon look
     vault,
     clock,
     log: silentLog,
+    statusRestMs: 0,
     known: () => known,
     onLook: (pools) => (lost = pools),
   });
@@ -91,4 +93,32 @@ test("a host whose look at the vault fails drops a forgotten pool, and soon look
   expect(lost).toEqual([]);
   for (let seconds = 0; seconds < 20; seconds += 1) await clock.pass(1000);
   await until(() => lost.includes("main"));
+});
+
+test("a host that is down does not hide a renamed pool, and one whose clock is behind keeps its pool", async () => {
+  const [vault, clock] = [await vaultWith({ main: 2, old: 2, shop: 2 }), new HandClock()];
+  const known = [parsePoolId("main")];
+  const beat = async (seconds: number): Promise<void> => {
+    await writeStatus(vault, "host-a", "main", BEGAN_MS + seconds * 1000);
+    await writeStatus(vault, "host-b", "shop", BEGAN_MS + (seconds - 120) * 1000);
+  };
+  await writeStatus(vault, "host-c", "old", BEGAN_MS);
+  await beat(0);
+  const lost = new Set<string>();
+  const onLook = (pools: readonly string[]): void => pools.forEach((pool) => lost.add(pool));
+  const watch = new UnconfiguredPoolWatch({
+    vault,
+    clock,
+    log: silentLog,
+    statusRestMs: 0,
+    known: () => known,
+    onLook,
+  });
+  onTestFinished(() => watch.stop());
+  for (let seconds = 1; seconds < 60; seconds += 1) {
+    await beat(seconds);
+    await clock.pass(1000);
+  }
+  expect([...lost]).toEqual(["old"]);
+  expect(await unconfiguredPools(vault, known, ["host-c"])).toMatchObject([{ pool: "old" }]);
 });
