@@ -22,6 +22,7 @@ export class ReplicaLog {
     if (before.failedOpening !== after.failedOpening && after.failedOpening)
       this.#log.warn({ reason: after.failedOpening.reason }, "could not open the pool");
     if (before.unfit !== after.unfit && after.unfit) this.#log.warn({ reason: after.unfit }, "not fit to take over");
+    if (before.unfit && !after.unfit) this.#log.info({}, "fit to take over again");
   }
 
   /** Logs that the host has lost its local copy, or (`null`) can use it again. */

@@ -4,6 +4,7 @@
  */
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
+import { IMPORT_MARK } from "../../../host/store/schema/schema-entries.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import {
   CHANGE_DROPPED,
@@ -202,7 +203,17 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     "not fit to take over": (fields) =>
       text(fields["reason"]).startsWith(NO_DATA_YET)
         ? null
-        : { ...trouble(`${text(fields["node"])}: not fit to take over${because(fields)}`), isUnfit: true },
+        : {
+            ...trouble(`${text(fields["node"])}: not fit to take over${because(fields)}`),
+            isUnfit: true,
+            lasting: { of: unfitOf(fields), over: false },
+            // A standby that starts with a part of an import has the rest a moment later.
+            ...(text(fields["reason"]).includes(IMPORT_MARK) && { mayPass: true }),
+          },
+    "fit to take over again": (fields) => ({
+      ...news(`${text(fields["node"])} is fit to take over again`),
+      lasting: { of: unfitOf(fields), over: true },
+    }),
     "the vault has a pool that no configuration has: if its id was changed, change it back": ({ pool }) =>
       trouble(
         `the vault has pool ${text(pool)}, which no configuration has. If you need its data, write that id into the configuration again; if not, run \`hotspare pool forget ${text(pool)}\``,
@@ -341,3 +352,5 @@ const because = ({ reason, err }: Fields): string => {
 
 const total = (phases: unknown): string =>
   isFields(phases) && typeof phases["total"] === "number" ? `, takeover ${Math.round(phases["total"])} ms` : "";
+
+const unfitOf = ({ node, pool }: Fields): string => `unfit ${text(node)} ${text(pool)}`;

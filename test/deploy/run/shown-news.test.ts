@@ -136,3 +136,18 @@ it("up shows one all-clear, although each proxy reports it at another time", asy
   }
   expect(texts.slice(1)).toEqual(["no longer true: Jobs of main wait.", null]);
 });
+
+it("up says nothing of a standby that soon has the rest of an import, and ends its warning of a slower one", async () => {
+  const clock = new HandClock();
+  const shown = new ShownNews(clock);
+  const lines: string[] = [];
+  const log = (node: string, msg: string): void => {
+    const line = JSON.stringify({ level: 30, node, pool: "main", msg, reason: "hotspare-import-unfinished-1" });
+    shown.tell(summarizeLine(line, node)!, node, (text) => void lines.push(text));
+  };
+  for (const node of ["host-b", "host-c"]) log(node, "not fit to take over");
+  log("host-b", "fit to take over again");
+  await clock.pass(3000);
+  log("host-c", "fit to take over again");
+  expect(lines).toEqual([expect.stringMatching(/^host-c: not fit/), "host-c is fit to take over again"]);
+});
