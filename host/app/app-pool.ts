@@ -171,7 +171,7 @@ export class AppPool implements Pool {
     const result = await (typeof from === "string"
       ? this.#access.read(namedConsistency(from), (db) => run(db, this.#seen))
       : this.#readFor(this.#requireScope(from), run));
-    this.#returned((place) => missedInRead(place, result), trace, from);
+    this.#returned((place) => missedInRead(place, result, String(given)), trace, from);
     return result;
   }
 

@@ -2,7 +2,7 @@
  * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. It
  * reads the source, so that the results stay as they are. In doubt it finds nothing.
  */
-import { fieldOfAwaited, isTested, sourceAt } from "./source-text.ts";
+import { dropsRows, fieldOfAwaited, isTested, sourceAt } from "./source-text.ts";
 
 export interface MissedValue {
   readonly place: string;
@@ -59,7 +59,11 @@ const usesAsValue = (name: string, text: string): boolean =>
     String.raw`\$\{${name}\}`,
   ].some((use) => new RegExp(use).test(text));
 
-export function missedInRead(place: string, result: unknown): MissedValue | null {
+/** @param source of the function that has read. */
+export function missedInRead(place: string, result: unknown, source = ""): MissedValue | null {
+  // A read whose result nobody takes may only check that the pool answers.
+  if (result === undefined && dropsRows(source) && !/^\s*await /.test(takenAt(place).lines[0]?.text ?? ""))
+    return { place, reason: "the function of pool.read returns nothing. Write `return` before its query" };
   if (!takenAt(place).fields.includes("value") || "value" in (Object(result) as object)) return null;
   return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
 }

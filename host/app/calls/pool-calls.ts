@@ -116,7 +116,8 @@ export class PoolCalls {
       const owner = PoolCalls.#presentOwner(OWN_CALLBACK);
       // An owner tells its failures apart by their promises.
       const key = Promise.resolve();
-      return owner === undefined ? null : (error) => owner.unhandled(key, error);
+      const isRequest = (PoolCalls.present?.request ?? null) !== null;
+      return owner === undefined ? null : { isRequest, hear: (error) => owner.unhandled(key, error) };
     });
   }
 

@@ -39,6 +39,12 @@ export function dropsStatement(source: string): boolean {
   return LONE_PREPARE.test(code) || UNCALLED.test(code) || [...code.matchAll(NAMED_PREPARE)].some(isUnused);
 }
 
+/** A query that is a whole statement, and the last one of its function. */
+const LAST_QUERY = /[{;}]\s*\w+\s*\.prepare\([^()]*\)\s*\.(?:all|get)\((?:[^()]|\([^()]*\))*\)[\s;]*\}$/;
+
+/** Returns whether the text of a function ends with a query whose rows it drops. */
+export const dropsRows = (source: string): boolean => LAST_QUERY.test(source.replaceAll(TEXT_OR_COMMENT, " "));
+
 /** Returns the file of a place with spaces for its texts and comments, and where the place is in it. */
 function codeAt(place: string): { readonly bare: string; readonly at: number } {
   const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];

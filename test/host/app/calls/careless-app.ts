@@ -1,8 +1,10 @@
 /** Each route forgets an `await` in another way, or only seems to. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import assert from "node:assert";
+import { scrypt } from "node:crypto";
+import { lookup } from "node:dns";
 import { EventEmitter, once } from "node:events";
-import { createReadStream, readFile } from "node:fs";
+import { createReadStream, createWriteStream, readFile } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
@@ -109,6 +111,26 @@ export default (async (app, { pool }) => {
   });
   app.post("/typo-in-a-callback", (_request, reply) => {
     readFile("/nowhere/a.json", "utf8", (_error, text) => void reply.send(JSON.parse(text)));
+  });
+  app.post("/typo-after-a-lookup", (_request, reply) => {
+    lookup("localhost", (_error, address) => void reply.send(JSON.parse(address)));
+  });
+  app.post("/wrong-password", () => {
+    scrypt("a", "salt", 8, () => assert.fail(new Error("wrong password")));
+  });
+  app.post("/thrown-on", (_request, reply) => {
+    readFile("/nowhere/a.json", (error, bytes) => {
+      if (error) throw error;
+      void reply.send(bytes);
+    });
+  });
+  app.post("/unheard-stream", (_request, reply) => {
+    createReadStream("/nowhere/a.csv").on("end", () => void reply.send("read"));
+  });
+  app.post("/unreturned-rows", async (request) => {
+    return await pool.read(request, (db) => {
+      db.prepare("select name from t").all();
+    });
   });
   app.post("/in-order", (request) =>
     Promise.all([
@@ -270,7 +292,7 @@ export default (async (app, { pool }) => {
     await Promise.allSettled(["settled 1", "settled 2"].map((name) => pool.write(request, add(name))));
     return "ok";
   });
-  app.post("/lost-stream", async () => void createReadStream("/nowhere/a.pdf"));
+  app.post("/lost-stream", async () => void createWriteStream("/dev/full").end("a"));
   app.get("/nan", (request) => pool.read(request, (db) => db.prepare("select ? as n").all(Number("x"))));
   app.get("/exec", (request) => pool.read(request, (db) => (db.exec("select ?"), "ok")));
   app.get("/new-job", async () => (newJob("mail", null), "ok"));

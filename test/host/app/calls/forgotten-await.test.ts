@@ -88,6 +88,7 @@ it.each([
   ["/whole-result", "`changes` is in its `value`", "result.changes"],
   ["/field-of-result", "`id` is in its `value`", "{ id }"],
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
+  ["/unreturned-rows", "Write `return`", "pool.read"],
   ["/unfound", "missing before findBook(…)", "findBook"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
   ["/promise-in-text", "[object Promise]", "pool.write"],
@@ -760,10 +761,16 @@ it("the writes of a request keep their order while they wait for its read", asyn
   expect((await names()).slice(-3)).toEqual(["in order 1", "in order 2", "in order 3"]);
 });
 
-it("a slip in a callback of node:fs fails only its request", async () => {
-  expect(await post("/typo-in-a-callback")).toBe("500");
+it.each([
+  ["/typo-in-a-callback", "readFile"],
+  ["/typo-after-a-lookup", "localhost"],
+  ["/wrong-password", "scrypt"],
+  ["/thrown-on", "/thrown-on"],
+  ["/unheard-stream", "/unheard-stream"],
+])("the error in the callback of %s fails only its request", async (path, at) => {
+  expect(await post(path)).toBe("500");
   await until(() => logged.length > 0);
-  expect(logged[0]?.place).toContain(placeOf("/typo-in-a-callback", "readFile"));
+  expect(logged[0]?.place ?? logged[0]?.route).toContain(placeOf(path, at));
 });
 
 it("a piped stream that fails after its client has left ends no host", async () => {
@@ -869,7 +876,7 @@ it.each(["/full-disk", "/lost-stream"])(
     await post(path).catch(() => undefined);
     await until(() => errors.some((line) => /\(HS_\w+\)/.test(line)));
     expect(errors.join("\n")).toContain(`in the route at ${placeOf(path, path)}`);
-    expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENO(?:ENT|SPC).*\\(HS_APP_CRASHED\\)`));
+    expect(errors.join("\n")).toMatch(new RegExp(`begun by POST ${path}: ENOSPC.*\\(HS_APP_CRASHED\\)`));
   },
 );
 
