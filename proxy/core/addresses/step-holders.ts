@@ -7,24 +7,19 @@ import {
   allowedAlone,
   evenMove,
   layoutOf,
-  mayHold,
   presentHolders,
   wantedHolders,
   yieldsUnheard,
   type Member,
 } from "./choose-holders.ts";
 import {
-  BEAT_MS,
   DEFEND_MS,
   EVEN_MS,
   FIRST_GAP_MS,
   gapAfter,
-  LISTEN_MS,
-  MAX_SILENT_MS,
   mayHaveBeenTaken,
   PASSING_MS,
   routedFor,
-  SILENT_MS,
   silentLimitMs,
   slackMsOf,
   stalledAfter,
@@ -43,6 +38,7 @@ import {
   type Writer,
 } from "./holder-state.ts";
 import { isGreetedAgain } from "./isolation.ts";
+import { isSure, mayBegin } from "./may-take.ts";
 import { isBeingMoved, isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
@@ -331,21 +327,6 @@ function claimsOf(
   return claims;
 }
 
-/** Returns whether the fault lies with the holder, as far as this proxy can tell. @param holder absent: none is heard */
-function isSure(
-  { doubts, aloneMs, peers }: HolderState,
-  address: string,
-  holder: Member | undefined,
-  nowMs: number,
-): boolean {
-  // Proxies give a silent primary up at different moments, seconds apart on busy machines.
-  if (holder !== undefined) return !doubts || !mayHold(holder, address);
-  // A proxy that was just cut off misses the others one after the other, and counts as alone only after the last one.
-  const hasEnded = ({ isRefused, report }: HolderPeer): boolean =>
-    isRefused && report.claims.some((claim) => claim.address === address);
-  return aloneMs !== null || [...peers.values()].some((peer) => hasEnded(peer) || nowMs - peer.heardMs <= 2 * BEAT_MS);
-}
-
 /** Returns whether another proxy was faster: clients follow it already, so this one must not announce the address, too. */
 const isTaken = (members: readonly Member[], { address, term }: AddressClaim, self: NodeId): boolean =>
   members.some(
@@ -373,24 +354,4 @@ function passingOf(
     });
   });
   return new Map(found);
-}
-
-/**
- * An address that nobody is known to have held waits until all proxies are there, so that each gets its share. A proxy that
- * was cut off first hears them all, too: the one that took the address over meanwhile need not be the first.
- */
-function mayBegin(
-  state: HolderState,
-  address: string,
-  members: readonly Member[],
-  nowMs: number,
-  { proxies, addresses }: HolderRules,
-): boolean {
-  const hearsAll = members.length === proxies.length;
-  if ((state.terms.get(address) ?? 0) > 0) return hearsAll || nowMs - state.joinedMs >= SILENT_MS;
-  // All proxies become ready with the first primary, and each would take itself for the only one.
-  const isCalm = layoutOf(members, addresses) === state.layout && nowMs - state.layoutMs >= MAX_SILENT_MS;
-  if (!isCalm && members.some(({ fitness }) => !fitness.ready || !fitness.routed)) return false;
-  const isComplete = hearsAll && members.every(({ fitness }) => fitness.able.includes(address));
-  return isComplete || nowMs - (state.knownMs.get(address) ?? nowMs) >= LISTEN_MS;
 }
