@@ -8,7 +8,7 @@ import type { HookMoment } from "../../shared/config/settings/hook-settings.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { failureText } from "../../shared/runtime/commands/run-command.ts";
 import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
-import { roleOf } from "../core/replica/step.ts";
+import { isServing, roleOf } from "../core/replica/step.ts";
 import type { Replica } from "../replica/replica.ts";
 import { HookCalls, type HookCallsOptions } from "./hook-calls.ts";
 import type { HookEvent } from "./hook-event.ts";
@@ -110,7 +110,9 @@ export class RoleHooks {
       const { order } = state.phase.takeover;
       this.#order = { cause: order.cause, by: order.orderedBy ?? this.#options.self };
     }
-    if (role === "primary" && this.#isInDoubt) return;
+    // A host that cannot open the pool is its primary only to release it.
+    if (role === "primary" && (this.#isInDoubt || !isServing(state))) return;
+    if (role === "fenced" && state.failedOpening !== null) return;
     this.#isInDoubt = false;
     if (role === "taking-over" || role === "restoring" || role === this.#lastNotified) return;
     this.#notify(role, this.#causeOf(role) || cause);

@@ -14,7 +14,7 @@ import { silentLog } from "../../../shared/log.ts";
 import { systemRandom } from "../../../shared/random.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { LIMIT_MS, until } from "../../until.ts";
-import { add, Cluster, POOL } from "../replica/cluster.ts";
+import { add, Cluster, POOL, SCHEMA } from "../replica/cluster.ts";
 
 let cluster: Cluster;
 let told: HookEvent[];
@@ -97,6 +97,23 @@ function hooksOf(
 const eventsOf = (host: string): HookMoment[] => told.filter((event) => event.host === host).map(({ event }) => event);
 
 describe("hooks after a change of role", () => {
+  it("are not called for a takeover whose schema entry fails", async () => {
+    const a = await start("host-a", [], true);
+    await until(() => a.serving);
+    await a.write(add("x"));
+    const b = await cluster.start("host-b", {
+      schema: [...SCHEMA, { id: "twice", sql: "insert into entry select * from entry" }],
+    });
+    const hooks = hooksOf(b, "host-b", [EVERY]);
+    hooks.start();
+    await until(() => b.report(0).slot === a.report(0).slot);
+    await a.stop();
+    expect(await cluster.promote(b)).toMatchObject({ outcome: "refused" });
+    await until(() => b.fence?.owner === "host-b" && b.report(0).role === "standby");
+    await hooks.stop();
+    expect(eventsOf("host-b")).toEqual(["standby"]);
+  });
+
   it("are called for the first role, and for a takeover on both sides, with both hosts, the reason and the operator", async () => {
     const a = await start("host-a", [EVERY], true);
     await until(() => eventsOf("host-a").includes("primary"));
