@@ -2,7 +2,7 @@
 import type { Config } from "../../shared/config/settings/config.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import { exclusionReason } from "../../shared/formats/revisions/decisions.ts";
-import { hasExpired } from "../../shared/wire/eligibility.ts";
+import { hasExpired, isUntimelyForClients } from "../../shared/wire/eligibility.ts";
 import { entryOf } from "../../shared/wire/pool-entry.ts";
 import type { ObservationContent } from "../core/gossip/observation.ts";
 import { READY_MS, type Prospect, type Writer } from "../core/addresses/holder-state.ts";
@@ -63,8 +63,8 @@ export function serviceOf(
   const isRefused = isShutOut(state.own, tls) || hasExpired(state.own, "data", "ca");
   // Some clients ignore certificates, so it matters only while another proxy has a better one.
   const isWorse =
-    hasExpired(state.own, "public") &&
-    peers.some(({ isSilent, content }) => !isSilent && content !== null && !hasExpired(content, "public"));
+    isUntimelyForClients(state.own) &&
+    peers.some(({ isSilent, content }) => !isSilent && content !== null && !isUntimelyForClients(content));
   const trusted = [...routed].filter((host) => (state.hosts.get(host)?.rejectedMs ?? null) === null).length;
   const isFit = !isStranded && !isRefused && !isWorse;
   // A pool that no proxy can serve must not hide which of them serve the others.

@@ -37,6 +37,14 @@ export function reasonToKeep(
   return isOutOfTime && current.validToDate > next.validToDate ? rejection : null;
 }
 
+/** Returns the names that the certificate in `used` has, and that in `found` lacks. */
+export function droppedNames(used: TlsMaterial, found: TlsMaterial): readonly string[] {
+  const [[current], [next]] = [certificatesIn(used.cert), certificatesIn(found.cert)];
+  if (current === undefined || next === undefined) return [];
+  const names = [...(current.subjectAltName ?? "").matchAll(/(?:^|, )(?:DNS|IP Address):([\w*.:-]+)/g)];
+  return names.flatMap(([, name = ""]) => (isNamed(next, name.replace("*", "any-name")) ? [] : [name]));
+}
+
 const isNamed = (certificate: X509Certificate, name: string): boolean =>
   (isIP(name) === 0 ? certificate.checkHost(name) : certificate.checkIP(name)) !== undefined;
 

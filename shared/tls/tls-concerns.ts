@@ -29,6 +29,9 @@ export function tlsConcerns({ section, cert, ca }: TlsMaterial, nowMs: number): 
   ];
 }
 
+/** Words by which findings know the concern about a renewal. */
+export const FEWER_NAMES = "the new certificate no longer names";
+
 const SPARE = "is out of date, and this machine's own certificate does not need it";
 
 const nameOf = (key: string, { subject }: X509Certificate): string =>

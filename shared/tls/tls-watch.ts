@@ -10,8 +10,8 @@ import type { Log } from "../log.ts";
 import { isWildcard, type Address } from "../net/address.ts";
 import { SettledFile, type Reading } from "../runtime/settled-file.ts";
 import type { Networks } from "./networks.ts";
-import { reasonToKeep } from "./reason-to-keep.ts";
-import { signerConcerns, tlsConcerns, type TlsConcern } from "./tls-concerns.ts";
+import { droppedNames, reasonToKeep } from "./reason-to-keep.ts";
+import { FEWER_NAMES, signerConcerns, tlsConcerns, type TlsConcern } from "./tls-concerns.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
 import { certificatesIn, readTlsMaterial, type TlsMaterial } from "./tls-material.ts";
 
@@ -27,8 +27,8 @@ export interface TlsWatchOptions {
 }
 
 const POLL_MS = 3000;
-/** So long the status warns of another CA, which other machines may not know yet. */
-const CA_CHANGE_MS = 3_600_000;
+/** So long the status warns of a change that may be meant: another CA, or fewer names. */
+const CHANGE_MS = 3_600_000;
 /** Programs that renew certificates write several files, one after the other. */
 const SETTLED_MS = 300;
 
@@ -98,6 +98,8 @@ class TlsWatch {
   #concerns: readonly string[] = [];
   /** Until when the status says that another CA has signed the certificate, by the monotonic clock. */
   #otherCaUntilMs = 0;
+  /** The files for clients as they were before the last changes. So a mistake that is undone leaves no warning. */
+  #former: { readonly material: TlsMaterial; readonly sinceMs: number } | null = null;
   #expiry: Cancel | null = null;
 
   constructor(options: TlsWatchOptions) {
@@ -132,7 +134,9 @@ class TlsWatch {
     if (reason !== null) return reason;
     // The other nodes probably have the same `ca` as this one until now.
     const isOtherCa = signerConcerns({ ...found, ca: identity.material.ca }).length > 0;
-    this.#otherCaUntilMs = isOtherCa ? clock.monotonicMs() + CA_CHANGE_MS : 0;
+    this.#otherCaUntilMs = isOtherCa ? clock.monotonicMs() + CHANGE_MS : 0;
+    if (found.section === "public")
+      this.#former = { material: this.#recent ?? identity.material, sinceMs: clock.monotonicMs() };
     identity.replace(found);
     log.info({ event: "tls-reloaded", section: found.section }, "the node applied new certificate files");
     return null;
@@ -155,6 +159,20 @@ class TlsWatch {
     return [{ reason, isRejected: false }];
   }
 
+  get #recent(): TlsMaterial | null {
+    const former = this.#former;
+    return former !== null && this.#options.clock.monotonicMs() - former.sinceMs < CHANGE_MS ? former.material : null;
+  }
+
+  /** No configuration says which names clients use, so the node cannot refuse such a certificate. */
+  #fewerNames(): readonly TlsConcern[] {
+    const former = this.#recent;
+    const names = former === null ? [] : droppedNames(former, this.#options.identity.material);
+    if (names.length === 0) return [];
+    const reason = `tls.public.cert: ${FEWER_NAMES} ${names.join(", ")}. Clients that use such a name reject it`;
+    return [{ reason, isRejected: false }];
+  }
+
   /** The certificates of a cluster often expire together. A node that noticed it last would attract addresses and pools. */
   #lookAtExpiry(nowMs: number): void {
     const { identity, clock } = this.#options;
@@ -169,7 +187,7 @@ class TlsWatch {
     const { identity, clock, log } = this.#options;
     const nowMs = clock.wallMs();
     this.#lookAtExpiry(nowMs);
-    const found = [...tlsConcerns(identity.material, nowMs), ...this.#otherCa()];
+    const found = [...tlsConcerns(identity.material, nowMs), ...this.#otherCa(), ...this.#fewerNames()];
     identity.concerns = [...found, ...this.#kept()];
     const concerns = found.map(({ reason }) => reason);
     for (const reason of concerns) {

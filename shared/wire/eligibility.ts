@@ -67,6 +67,13 @@ export const hasExpired = (
       isRejected && EXPIRED_CONCERN.exec(reason)?.[1]?.includes(`tls.${section}.${file}`) === true,
   );
 
+const EARLY_PUBLIC_CONCERN = /^[\w., ]*tls\.public\.cert[\w., ]*: the certificate of .* is not valid before /;
+
+/** Returns whether the certificate that a proxy shows its clients has expired, or is not valid yet. */
+export const isUntimelyForClients = (report: Parameters<typeof hasExpired>[0]): boolean =>
+  hasExpired(report, "public") ||
+  (!isQuarantined(report) && (report.certificates ?? []).some(({ reason }) => EARLY_PUBLIC_CONCERN.test(reason)));
+
 /** Returns whether the host has the pool in its configuration, and will take part in it in a moment. */
 export const isOpening = ({ opening = [] }: Pick<HostReport, "opening">, pool: string): boolean =>
   opening.includes(pool);

@@ -44,7 +44,7 @@ export function whyMoved(
     ({ id, fitness }) => id === holder && (fitness.routed || (fitness.ready && !last.fitness.ready)),
   );
   if (isBetter && !last.fitness.routed && last.routedForMs > UNROUTED_MS / 2)
-    return `${from} has no host for some pool, or a certificate of it has expired`;
+    return `${from} has no host for some pool, or a certificate of it has expired or is not valid yet`;
   const hasOthers = [...last.claims.keys()].some((other) => other !== address);
   return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, through load or the network`;
 }

@@ -1,6 +1,6 @@
 /** What needs attention about certificates. All nodes of a machine have the same ones, so each is named once. Pure. */
 import { NO_NEW_CONNECTIONS } from "../../../shared/tls/reported-concerns.ts";
-import { authorityCure } from "../../../shared/tls/tls-concerns.ts";
+import { authorityCure, FEWER_NAMES } from "../../../shared/tls/tls-concerns.ts";
 import { certificateCure } from "../issued-certificates.ts";
 import { sentence, step, warn, type Finding } from "./finding.ts";
 import { lastingError, passingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
@@ -13,6 +13,9 @@ const REPLACE = step(
 );
 
 const ADD_CA = "add the new CA to the ca files of all other machines, unless they have it. This warning ends by itself";
+
+const ADD_NAMES =
+  "issue the certificate with these names again, unless no client uses them. This warning ends by itself";
 
 const shareCas = (key: string): string =>
   `put the CAs of the certificates of all machines into ${key} on each machine, and check that each certificate names the address of its machine: nodes apply the files within seconds`;
@@ -41,6 +44,7 @@ function caCure(concern: Concern): string | null {
   const { id, reason } = concern;
   if (reason.includes("is not valid before") || isByWrongClock(concern))
     return `${setClockOf(`the machine of ${id}`)}. If it is right, replace the certificate`;
+  if (reason.includes(FEWER_NAMES)) return ADD_NAMES;
   if (isOfTrial(concern) && reason.includes("altnames")) return NAME;
   if (isOfTrial(concern) && /purpose/i.test(reason)) return USAGES;
   if (isOfTrial(concern)) return /has.expired/i.test(reason) ? RENEW : shareCas(keysIn(reason));

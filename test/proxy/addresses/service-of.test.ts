@@ -59,21 +59,24 @@ it("a proxy whose certificate hosts refuse has no route for addresses, although 
   ]);
 });
 
-it("a proxy whose certificate for clients has expired is worse off only than a living one with a valid certificate", () => {
-  const { state } = new World().atWork();
-  const reason = "tls.public.cert: the certificate of CN=m expired on 2026-01-01T00:00:00.000Z";
-  const own = { ...state.own, certificates: [{ reason, isRejected: true }] };
-  const beside = (content: object, isSilent = false): readonly boolean[] => {
-    const peers = [{ proxy: SELF, isSilent, content: content as never }];
-    const { someRouted, allRouted } = serviceOf({ ...state, own }, SELF, SERVING, { data: null }, peers);
-    return [someRouted, allRouted];
-  };
-  expect([beside(state.own), beside(state.own, true), beside(own)]).toEqual([
-    [true, false],
-    [true, true],
-    [true, true],
-  ]);
-});
+it.each(["expired on", "is not valid before"])(
+  "a proxy whose certificate for clients %s a date is worse off only than a living one with a valid certificate",
+  (how) => {
+    const { state } = new World().atWork();
+    const reason = `tls.public.cert: the certificate of CN=m ${how} 2026-01-01T00:00:00.000Z`;
+    const own = { ...state.own, certificates: [{ reason, isRejected: true }] };
+    const beside = (content: object, isSilent = false): readonly boolean[] => {
+      const peers = [{ proxy: SELF, isSilent, content: content as never }];
+      const { someRouted, allRouted } = serviceOf({ ...state, own }, SELF, SERVING, { data: null }, peers);
+      return [someRouted, allRouted];
+    };
+    expect([beside(state.own), beside(state.own, true), beside(own)]).toEqual([
+      [true, false],
+      [true, true],
+      [true, true],
+    ]);
+  },
+);
 
 it("a proxy without a primary counts only on hosts that it reaches, and that write to the vault", () => {
   const world = new World().atWork().dead(A).dead(C);

@@ -149,3 +149,19 @@ test("a node notices the expiry of its certificate before it reads its files aga
   nowMs += 101;
   await until(isExpired);
 });
+
+test("a proxy warns of names that its new certificate for clients lacks, until they are back", async () => {
+  const names = "DNS:shop.test,DNS:*.shop.test,IP:fd00::100";
+  await stop();
+  copy(ours.issue("shop", { names }));
+  identity = new TlsIdentity(await readTlsMaterial("public", used));
+  stop = watchTls({ identity, files: used, clock: quickClock, log });
+  copy(ours.issue("wrong", { names: "DNS:other.test,IP:fd00::100" }));
+  await until(() => subject() === "CN=wrong");
+  expect(identity.concerns).toMatchObject([
+    { reason: expect.stringContaining("no longer names shop.test, *.shop.test. ") },
+  ]);
+  copy(ours.issue("right", { names }));
+  await until(() => subject() === "CN=right");
+  expect(identity.concerns).toEqual([]);
+});

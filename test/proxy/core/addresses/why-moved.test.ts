@@ -26,7 +26,11 @@ test.each<[string, HolderState, number]>([
   ["proxy-2 sends no beats", heard({}), 2000],
   ["the process of proxy-2 has ended", stepHolders(heard({}), { type: "refused", proxy: SECOND }, 0, RULES), 200],
   ["the machine of proxy-2 cannot have it", heard({ able: [] }), 0],
-  ["proxy-2 has no host for some pool, or a certificate of it has expired", { ...unroutedFor(2000), own: WELL }, 2000],
+  [
+    "proxy-2 has no host for some pool, or a certificate of it has expired or is not valid yet",
+    { ...unroutedFor(2000), own: WELL },
+    2000,
+  ],
   // Neither has a host, as while the vault is away.
   ["proxy-1 missed the beats of proxy-2, through load or the network", unroutedFor(2000), 2000],
   ["proxy-1 missed the beats of proxy-2, through load or the network", unroutedFor(200), 200],
