@@ -167,6 +167,8 @@ export interface HolderState {
   readonly aloneMs: number | null;
   /** Whether it takes no address for that reason. The others may still hear it, and must not wait for it. */
   readonly abstains: boolean;
+  /** When it last seemed to be cut off. */
+  readonly cutOffMs: number;
   /** When it last heard another proxy again after it had heard none. */
   readonly joinedMs: number;
   /** Since when `own.routed` has been as it is. */
@@ -211,6 +213,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   answeredMs: Number.NEGATIVE_INFINITY,
   aloneMs: nowMs,
   abstains: false,
+  cutOffMs: Number.NEGATIVE_INFINITY,
   joinedMs: nowMs,
   routedMs: nowMs,
   claims: new Map(),

@@ -1,7 +1,8 @@
 /** Decides whether a proxy that should have an address may take it now, or must first learn more. Pure. */
-import { layoutOf, mayHold, type Member } from "./choose-holders.ts";
+import { evenMove, layoutOf, mayHold, type Member } from "./choose-holders.ts";
 import {
   BEAT_MS,
+  EVEN_MS,
   LISTEN_MS,
   MAX_SILENT_MS,
   SILENT_MS,
@@ -9,6 +10,9 @@ import {
   type HolderRules,
   type HolderState,
 } from "./holder-state.ts";
+
+/** A machine that is back may reach hosts seconds before beats reach it, as while IPv6 checks its address for a duplicate. */
+const RETURN_MS = 5000;
 
 /** Returns whether the fault lies with the holder, as far as this proxy can tell. @param holder absent: none is heard */
 export function isSure(
@@ -34,8 +38,11 @@ export function mayBegin(
   address: string,
   members: readonly Member[],
   nowMs: number,
-  { proxies, addresses }: HolderRules,
+  { proxies, addresses, byCommand = [] }: HolderRules,
 ): boolean {
+  // A helper would find the address in use, but a command takes it from a healthy holder.
+  const isJustBack = proxies.length > 2 && members.length === 1 && nowMs - state.cutOffMs < RETURN_MS;
+  if (isJustBack && byCommand.includes(address)) return false;
   const hearsAll = members.length === proxies.length;
   if ((state.terms.get(address) ?? 0) > 0) return hearsAll || nowMs - state.joinedMs >= SILENT_MS;
   // All proxies become ready with the first primary, and each would take itself for the only one.
@@ -43,4 +50,25 @@ export function mayBegin(
   if (!isCalm && members.some(({ fitness }) => !fitness.ready || !fitness.routed)) return false;
   const isComplete = hearsAll && members.every(({ fitness }) => fitness.able.includes(address));
   return isComplete || nowMs - (state.knownMs.get(address) ?? nowMs) >= LISTEN_MS;
+}
+
+/**
+ * Returns the address that this proxy takes now to make the shares even; `null`: none. Each proxy measures the calm before that
+ * by itself, and connections survive only if the holder is ready. So this proxy waits for its offer, which may never come.
+ */
+export function dueEvenMove(
+  state: HolderState,
+  members: readonly Member[],
+  nowMs: number,
+  rules: HolderRules,
+): string | null {
+  const move = evenMove(members, rules);
+  if (move?.to.id !== rules.self || layoutOf(members, rules.addresses) !== state.layout) return null;
+  const { address } = move;
+  const isOffered = members.some(
+    ({ claims, fitness }) =>
+      claims.has(address) && fitness.shares.some((one) => one.address === address && one.to === rules.self),
+  );
+  const calmMs = rules.byCommand?.includes(address) === true ? EVEN_MS : 2 * EVEN_MS;
+  return isOffered || nowMs - state.layoutMs >= calmMs ? address : null;
 }

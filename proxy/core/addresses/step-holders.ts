@@ -3,18 +3,9 @@
  * `claims` say which addresses the proxy holds now. Pure.
  */
 import type { NodeId } from "../../../shared/ids.ts";
-import {
-  allowedAlone,
-  evenMove,
-  layoutOf,
-  presentHolders,
-  wantedHolders,
-  yieldsUnheard,
-  type Member,
-} from "./choose-holders.ts";
+import { allowedAlone, layoutOf, presentHolders, wantedHolders, yieldsUnheard, type Member } from "./choose-holders.ts";
 import {
   DEFEND_MS,
-  EVEN_MS,
   FIRST_GAP_MS,
   gapAfter,
   mayHaveBeenTaken,
@@ -38,7 +29,7 @@ import {
   type Writer,
 } from "./holder-state.ts";
 import { isGreetedAgain } from "./isolation.ts";
-import { isSure, mayBegin } from "./may-take.ts";
+import { dueEvenMove, isSure, mayBegin } from "./may-take.ts";
 import { isBeingMoved, isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
@@ -102,6 +93,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   return {
     ...told,
     abstains: nowMs - (told.aloneMs ?? nowMs) >= UNROUTED_MS && allowedNow(told, nowMs, rules) !== "all",
+    cutOffMs: isCutOff(told, nowMs, rules) ? nowMs : told.cutOffMs,
     claims,
     announced,
     contested,
@@ -300,7 +292,7 @@ function claimsOf(
   if (allowed === "none") return new Map();
   const present = presentHolders(members, addresses);
   const wanted = wantedHolders(members, addresses);
-  const move = nowMs - state.layoutMs < EVEN_MS ? null : evenMove(members, rules);
+  const evens = dueEvenMove(state, members, nowMs, rules);
   const hearsAll = members.length === rules.proxies.length;
   const claims = new Map<string, number>();
   for (const address of addresses) {
@@ -316,7 +308,7 @@ function claimsOf(
       if (hearsAll || !yields) claims.set(address, own);
       continue;
     }
-    const takes = wanted.get(address)?.id === self || (move?.address === address && move.to.id === self);
+    const takes = wanted.get(address)?.id === self || address === evens;
     if (!takes || allowed !== "all" || !mayBegin(state, address, members, nowMs, rules)) continue;
     if (!isSure(state, address, present.get(address), nowMs) || isBeingMoved(state, address)) continue;
     if (!present.has(address) && isWitnessed(state, address)) continue;

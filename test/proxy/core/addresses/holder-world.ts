@@ -5,11 +5,13 @@ import {
   mayMisleadRoute,
   newHolderState,
   type HolderReport,
+  type HolderRules,
   type Prospect,
   type SharedAddress,
   type HolderState,
 } from "../../../../proxy/core/addresses/holder-state.ts";
 import { holdersOf, reportOf, stepHolders, type HolderEvent } from "../../../../proxy/core/addresses/step-holders.ts";
+import { nextEvenMove } from "../../../../proxy/core/addresses/name-successors.ts";
 import { witnessedBy } from "../../../../proxy/core/addresses/witnesses.ts";
 
 const STEP_MS = 5;
@@ -59,6 +61,10 @@ export class HolderWorld {
   apart: ReadonlySet<string> = new Set();
   /** Proxies that hear nobody, although the others hear them. */
   deaf: ReadonlySet<string> = new Set();
+  /** Addresses that a command moves. */
+  byCommand: readonly string[] = [];
+  /** Whether helpers can keep the connections of an address that evens the shares. */
+  canShare = true;
   /** Each takeover, in order. */
   readonly takeovers: string[] = [];
   readonly ids: readonly NodeId[];
@@ -153,7 +159,9 @@ export class HolderWorld {
       for (const [id, proxy] of this.#proxies) {
         if (proxy.running !== "yes" || proxy.nextMs > this.nowMs) continue;
         proxy.nextMs = this.nowMs + BEAT_MS;
-        const { ready, routed, serves, writes, leaving, shares, able } = proxy;
+        const { ready, routed, serves, writes, leaving, able } = proxy;
+        const offer = this.canShare && !leaving ? nextEvenMove(proxy.state, this.#rules(id)) : null;
+        const shares = offer === null ? proxy.shares : [{ ...offer, machine: id }];
         if (writes && this.nowMs - proxy.wroteMs >= PROBE_MS) proxy.wroteMs = this.nowMs;
         const writer = serves ? { writes: this.nowMs - proxy.wroteMs < LATE_MS, wroteMs: proxy.wroteMs } : null;
         this.#tell(id, {
@@ -237,8 +245,8 @@ export class HolderWorld {
     }
   }
 
-  #rules(self: NodeId): { self: NodeId; proxies: readonly NodeId[]; addresses: readonly string[] } {
-    return { self, proxies: this.ids, addresses: this.#addresses };
+  #rules(self: NodeId): HolderRules {
+    return { self, proxies: this.ids, addresses: this.#addresses, byCommand: this.byCommand };
   }
 
   #of(id: NodeId): Proxy {

@@ -410,6 +410,29 @@ describe("the holder of a floating address", () => {
     expect(world.layout()).toEqual([[THIRD]]);
   });
 
+  it.each([
+    [true, [1, 2, 2, 2]],
+    [false, [0, 1, 1, 2]],
+  ])("changes for even shares one address at a time, and waits for an offer (offered: %s)", (canShare, expected) => {
+    const world = Object.assign(settled(3), { canShare });
+    for (const id of [SECOND, THIRD]) world.kill(id);
+    world.run(CALM_MS);
+    for (const id of [SECOND, THIRD]) world.start(id);
+    world.takeovers.length = 0;
+    expect(expected.map(() => (world.run(31_000), world.takeovers.length))).toEqual(expected);
+  });
+
+  it("stays if a proxy that was cut off reaches its hosts before it hears beats", () => {
+    const world = Object.assign(settled(), { byCommand: ["10.0.0.100"], cut: new Set([THIRD]) });
+    world.change(THIRD, NO_HOST);
+    world.run(40_000);
+    world.change(THIRD, { routed: true, serves: true });
+    world.run(2500);
+    world.cut.clear();
+    world.run(CALM_MS);
+    expect(world.takeovers).toEqual([]);
+  });
+
   it("changes for even shares at the address whose clients keep their connections", () => {
     const addresses = ["10.0.0.100", "10.0.1.100"];
     const fitness = { ready: true, routed: true, leaving: false, shares: [], able: addresses };
