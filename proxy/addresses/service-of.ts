@@ -132,8 +132,13 @@ const isNew = ({ epoch, fence, fenceSinceMs }: PoolView, { hosts, seenMs }: Prox
 const LOST_MS = 15_000;
 
 /** Returns whether the pool has long had no primary, also for the other proxies. One that hears none cannot know. */
-function isLostToAll({ pool }: PoolView, peers: readonly PeerProxy[], waitedMs: number): boolean {
-  if (waitedMs < LOST_MS) return false;
+function isLostToAll(
+  { pool, epoch, isAdded = false }: PoolView,
+  peers: readonly PeerProxy[],
+  waitedMs: number,
+): boolean {
+  // Other proxies may have known an added pool for long, and no longer count it.
+  if (waitedMs < LOST_MS && !(isAdded && epoch === 0)) return false;
   const heard = peers.flatMap(({ isSilent, content }) => (isSilent ? [] : (content ?? [])));
   const serves = (content: ObservationContent): boolean =>
     !hasExpired(content) && entryOf(content.pools, pool)?.opinion === "well";

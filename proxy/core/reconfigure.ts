@@ -20,7 +20,7 @@ export function applyRules(before: ProxyState, nowMs: number, rules: Rules): Pro
     }),
     pools: adjusted(before.pools, ids, {
       keep: (view) => withoutUnknownHosts(view, hosts),
-      create: (pool) => newPoolView(pool, nowMs),
+      create: (pool) => ({ ...newPoolView(pool, nowMs), isAdded: true }),
     }),
     routes: adjusted(before.routes, ids, { keep: (route) => route, create: () => null }),
     gossip: adjustedGossip(before.gossip, rules.proxies, { nowMs, roundDueMs: nowMs + gossip.intervalMs }),

@@ -96,6 +96,8 @@ export type PoolServiceState = "serving" | "waiting" | "taking-over" | "vault-un
 export interface PoolView {
   readonly pool: PoolId;
   readonly state: PoolServiceState;
+  /** The pool came into the configuration while this process ran. */
+  readonly isAdded?: boolean;
   /** The epoch of the newest claim; 0 before the first. Decreases only if another history replaced the known one. */
   readonly epoch: number;
   readonly claim: ServingClaim | null;

@@ -163,3 +163,17 @@ it("a proxy whose CA has expired is unfit for addresses before a handshake has f
   const expired = { ...state, own: { ...state.own, certificates: [{ reason, isRejected: true }] } };
   expect(serviceOf(expired, SELF, SERVING, { data: { cert: "c", key: "k", ca: "a" } }, []).usedRouted).toBe(false);
 });
+
+it.each([
+  ["lost", true],
+  ["well", false],
+])(
+  "a proxy that gets a former pool back, which another one finds %s, is fit for addresses: %s",
+  (opinion, usedRouted) => {
+    const pool = parsePoolId("former");
+    const world = new World().atWork().configure({ pools: [...RULES.pools, { ...RULES.pools[0]!, pool }] });
+    world.after(1).heard(B, report(B, { pool, fence: fence(B, 7) }));
+    const peers = [{ proxy: SELF, isSilent: false, content: { pools: [{ pool, opinion }] } as never }];
+    expect(serviceOf(world.state, SELF, SERVING, { data: null }, peers)).toMatchObject({ usedRouted });
+  },
+);
