@@ -3,6 +3,7 @@
  * line and its exit code; any other error says where to report it. Prints no stack trace unless HOTSPARE_DEBUG=1.
  */
 import { existsSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { Command, CommanderError, type Option } from "commander";
 import { HotspareError, isDenied, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { placeOfCrash } from "../../shared/runtime/application-place.ts";
@@ -65,15 +66,20 @@ function requireValues(command: Command, args: readonly string[]): void {
   }
 }
 
-/** No error, because scripts may rely on it. The parser of an option that gathers its values takes the former ones, too. */
-function repeatedOptions({ options }: Command, args: readonly string[]): readonly string[] {
+/** No error, because scripts may rely on it. */
+function repeatedOptions(command: Command, args: readonly string[]): readonly string[] {
   const valuesOf = (name: string): readonly unknown[] =>
     args.flatMap((arg, at) =>
       arg === name ? [args[at + 1]] : arg.startsWith(`${name}=`) ? [arg.slice(name.length + 1)] : [],
     );
-  return options
-    .filter((option) => option.required && !option.variadic && (option.parseArg?.length ?? 0) < 2)
-    .flatMap(({ long }) => (long !== undefined && new Set(valuesOf(long)).size > 1 ? [long] : []));
+  return command.options.flatMap((option) => {
+    const { long = "", required, variadic } = option;
+    const values = valuesOf(long);
+    if (!required || variadic || (option.parseArg?.length ?? 0) > 1 || new Set(values).size < 2) return [];
+    // A parser that gathers takes the former values, too. A default for them hides that, but its result shows it.
+    const all: unknown = command.getOptionValue(option.attributeName());
+    return Array.isArray(all) && !isDeepStrictEqual(all, option.parseArg?.(String(values.at(-1)), [])) ? [] : [long];
+  });
 }
 
 /**

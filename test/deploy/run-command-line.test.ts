@@ -226,3 +226,13 @@ it("a command says that only the last value of a repeated option counts", async 
   const { err } = await hotspare(["config", "check", "--config", "one.yaml", "--config=other.yaml"]);
   expect(err).toContain("only the last --config counts");
 });
+
+it.each([
+  [["secret", "rotate", "--without", "a", "--without", "b"]],
+  [["import", "old.db", "--without", "a", "--without", "b"]],
+  [["pool", "add", "shop", "--app", "spaces", "--route", "/a", "--route", "/b"]],
+])("the command %j does not say so of an option that gathers its values", async (args) => {
+  const { err } = await hotspare([...args, "--config", "missing.yaml"]);
+  expect(err).toContain("missing.yaml");
+  expect(err).not.toContain("only the last");
+});
