@@ -676,6 +676,7 @@ describe("hotspare import --schema", () => {
       ["g_some", null],
       ["a_g", null],
     ]);
+    expect(problems[0]?.reason).toMatch(/^INITIALLY DEFERRED .* Also: column name: a key that is NULL/);
     const tables = ["a", "b", "c", "d", "f", "c_x-index", "h", "i"];
     expect(schema.map(({ id }) => id)).toEqual([
       ...tables,

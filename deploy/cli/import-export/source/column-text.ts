@@ -23,3 +23,12 @@ export function partsOf(text: string): readonly string[] {
   }
   return parts;
 }
+
+const DEFERRED = /\s+(?:not\s+)?deferrable\s+initially\s+deferred\b/i;
+const ON_CONFLICT = /\s+on\s+conflict\s+(?:rollback|replace|ignore)\b/i;
+
+/** Returns the text of a table, and its text after each removal of a clause that a pool refuses. */
+export function withFewerClauses(sql: string): readonly string[] {
+  const clause = [DEFERRED, ON_CONFLICT].find((one) => one.test(sql));
+  return clause === undefined ? [sql] : [sql, ...withFewerClauses(sql.replace(clause, ""))];
+}

@@ -9,7 +9,7 @@ import { derivedTablesOf, workOfTriggers } from "../../../../host/store/schema/d
 import { historyTablesOf } from "../../../../host/store/schema/history-tables.ts";
 import { findViolations } from "../../../../host/store/schema/schema-rules.ts";
 import { foldName, quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
-import { COLUMN_NAME, isColumn, partsOf } from "./column-text.ts";
+import { COLUMN_NAME, isColumn, partsOf, withFewerClauses } from "./column-text.ts";
 import { brokenReference } from "./broken-references.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
 import { searchSettings } from "./count-derived.ts";
@@ -128,7 +128,10 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
     const { type, name } = definition;
     const isCollated = suggestion !== null && collatedKey(source, name) !== null;
     const advice = isCollated ? (isReferenced(source, name) ? NUMBERED : COMPARE) : "";
-    return [{ type, name, reason: `${reason}${advice}`, suggestion }];
+    // The store names only the first problem of a table, and the suggestion changes all.
+    const steps = suggestion === null ? [] : withFewerClauses(definition.sql).slice(1);
+    const reasons = new Set([reason, ...steps.flatMap((sql) => violationOf(source, sql, definition) ?? [])]);
+    return [{ type, name, reason: `${[...reasons].join(". Also: ")}${advice}`, suggestion }];
   });
 }
 
@@ -251,9 +254,7 @@ function addOtherTables(database: DatabaseSync, source: SourceFile, trigger: Pic
 
 function suggestTable(source: SourceFile, definition: Definition): string | null {
   const key = keyOf(source, definition.name);
-  const plain = withReferredColumns(source, definition.sql)
-    .replaceAll(/\s+(?:not\s+)?deferrable\s+initially\s+deferred\b/gi, "")
-    .replaceAll(/\s+on\s+conflict\s+(?:rollback|replace|ignore)\b/gi, "");
+  const plain = withFewerClauses(withReferredColumns(source, definition.sql)).at(-1) ?? "";
   const sql = getsNumber(source, definition.name)
     ? withRowid(key.length === 0 ? plain : withUniqueKey(plain), source)
     : withStrictKey(plain, key, (column) => missingType(source, definition.name, column)) +
