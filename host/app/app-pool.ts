@@ -156,7 +156,7 @@ export class AppPool implements Pool {
       ? this.#commit(PoolCalls.present, { key: from === null ? null : textKey(from, name), run, origin: NO_REQUEST })
       : this.#writeFor(this.#requireScope(from), name, run));
     const result = { value: JSON.parse(value) as T, lsn, replayed };
-    this.#returned((place) => missedInWrite(place, result.value), trace, from);
+    this.#returned((place) => missedInWrite(place, result.value, String(given)), trace, from);
     return result;
   }
 

@@ -80,7 +80,9 @@ export function placeOfCrash(error: unknown): string | null {
   if (misuse !== null || code.startsWith("HS_")) return misuse;
   // Hotspare throws only objects.
   if (typeof error !== "object" || error === null) return UNTOLD;
-  return placeInApplication(error) ?? (ORIGIN in error && !placesOf(error).some(isOwn) ? String(error[ORIGIN]) : null);
+  const [place, origin] = [placeInApplication(error), ORIGIN in error ? String(error[ORIGIN]) : null];
+  if (place !== null) return `${place}${/, begun by .*/.exec(origin ?? "")?.[0] ?? ""}`;
+  return placesOf(error).some(isOwn) ? null : origin;
 }
 
 /** A property, so that it reaches another thread with the error. */
@@ -147,9 +149,12 @@ export function abortedPlaces(error: unknown): readonly string[] {
 /** The last frame of a stack that begins where Node.js calls one function. An event may have further listeners, also Hotspare's. */
 const CALLS_BACK = /[ (]node:(?:internal\/(?:timers|fs\/(?:read\/context|dir)|crypto\/\w+)|fs|dns):\d+:\d+\)?$/;
 
+/** Hotspare never listens to the object behind such a callback. */
+const CALLS_BACK_ALONE = /zlibBufferOn\w+ \(node:zlib:|exithandler \(node:child_process:/;
+
 /** Returns whether a callback of the application has thrown, and the whole stack shows that no function of Hotspare was cut short. */
 export const isOfOwnCallback = (error: Error): boolean =>
-  abortedPlaces(error).length > 0 && CALLS_BACK.test(error.stack ?? "");
+  abortedPlaces(error).length > 0 && [CALLS_BACK, CALLS_BACK_ALONE].some((frame) => frame.test(error.stack ?? ""));
 
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {

@@ -37,9 +37,13 @@ export function forgiveCallbackSlips(present: () => SlipHearer | null): void {
 }
 
 function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolean {
-  const { stack = "", code = "" } = error;
+  const { stack = "", code = "", syscall = "" } = error;
   if (isOfOwnCallback(error))
-    return SLIPS.some((kind) => error instanceof kind) || (isRequest && !stack.includes("node:internal/timers"));
-  // The error of `if (error) throw error`, or of a stream without a listener, has no frames.
-  return isRequest && OF_PATH.test(code) && !stack.includes("\n    at ");
+    return (
+      SLIPS.some((kind) => error instanceof kind) ||
+      code === "ERR_HTTP_HEADERS_SENT" ||
+      (isRequest && !stack.includes("node:internal/timers"))
+    );
+  // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
+  return isRequest && OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

@@ -9,6 +9,7 @@ import { eventText } from "../../../proxy/status/event-text.ts";
 import {
   CHANGE_DROPPED,
   FILE_UNNAMED,
+  HELPER_UNAWAITED,
   JOB_DROPPED,
   JOB_KEYLESS,
   JOB_UNAWAITED,
@@ -309,6 +310,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [PROMISE_SENT]: (fields) => mistake(`${requestOf(fields)}: an \`await\` is missing in the route`, fields),
     [ROUTE_SILENT]: (fields) => mistake(`${requestOf(fields)} gets no response from the route`, fields),
     [VALUE_MISSED]: (fields) => mistake(`${prefixOf(fields["request"])}the result of the pool is misread`, fields),
+    [HELPER_UNAWAITED]: (fields) => mistake(`${prefixOf(fields["request"])}an await is missing`, fields),
     [JSON_EMPTY]: (fields) => mistake(`${prefixOf(fields["request"])}a result loses its content`, fields),
     [SOCKET_UNAWAITED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}a listener of a WebSocket did not await ${text(fields["call"])}`, fields),

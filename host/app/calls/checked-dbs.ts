@@ -44,6 +44,7 @@ const MAX_STATEMENTS = 1000;
 const DEFERS = /\basync\b|\.then\(/;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
+const UPSERTS = /\bdo\s+update\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
 const FIRST_PARAMETER = /^(?:[\w\s]*\(\s*)?(\w+)/;
 
@@ -64,6 +65,7 @@ export class CheckedDbs {
   readonly #late = new Set<string>();
   readonly #isOfUser: boolean;
   #objectTexts = 0;
+  #doubtfulIds = 0;
 
   constructor(slips: SlipLog, isOfUser: boolean) {
     this.#isOfUser = isOfUser;
@@ -165,10 +167,26 @@ export class CheckedDbs {
       get: checked((...parameters) => statement.get(...parameters)),
       all: checked((...parameters) => statement.all(...parameters)),
       iterate: checked((...parameters) => this.#rows(statement.iterate(...parameters), call)),
-      run: checked((...parameters) => statement.run(...parameters)),
+      run: checked((...parameters) => this.#watched(statement.run(...parameters), sql, call)),
       toJSON: refuseStatement,
     };
     return made;
+  }
+
+  /** After an insert that has added no row, SQLite returns the id of an earlier one, perhaps of another table. */
+  #watched(result: ReturnType<Statement["run"]>, sql: string, call: Call): ReturnType<Statement["run"]> {
+    if (!this.#isOfUser || this.#doubtfulIds >= MAX_TRACES) return result;
+    const isUpsert = UPSERTS.test(sql);
+    if (!isUpsert && result.changes > 0) return result;
+    const source = String(call.given);
+    if (!source.includes("lastInsertRowid") || (!isUpsert && source.includes("changes"))) return result;
+    const get = (): number | bigint => {
+      if (!call.isOver) this.#slips.doubtfulId(placeOfCall(traceCall(get), null), call.request);
+      this.#doubtfulIds += 1;
+      return result.lastInsertRowid;
+    };
+    const set = (value: unknown): void => void Reflect.set(result, "lastInsertRowid", value);
+    return Object.defineProperty({ ...result }, "lastInsertRowid", { get, set });
   }
 
   #rows(rows: IterableIterator<Row>, call: Call): IterableIterator<Row> {

@@ -5,6 +5,7 @@
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import { MAKES_NEW, sourceOfKey } from "./doubtful-keys.ts";
+import { placeOfProperty } from "./source-text.ts";
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
@@ -77,14 +78,18 @@ export function findDroppedJobs(job: Maker["job"]): void {
 const CHANGE = /^\s*(?:insert|replace|update|delete)\s/i;
 
 /** Call it for a job that has returned `result` without a call of `complete`. */
-export function findReturnedStatement(name: string, result: unknown): void {
+export function findReturnedStatement(name: string, result: unknown, declaredAt: string | null = null): void {
   const watch = shared[KEY];
   if (watch === undefined || !Array.isArray(result)) return;
   // The SQL of `newJob` is a getter, and has its own warning.
   const sql: unknown = Object.getOwnPropertyDescriptor(result, 0)?.value;
   if (typeof sql !== "string" || !CHANGE.test(sql) || watch.places.has(name) || watch.places.size >= MAX_PLACES) return;
   watch.places.add(name);
-  watch.tell({ place: null, reason: `job ${name} has returned it. Pass it to complete`, kind: "change" });
+  watch.tell({
+    place: declaredAt && placeOfProperty(declaredAt, name),
+    reason: `job ${name} has returned it. Pass it to complete`,
+    kind: "change",
+  });
 }
 
 const judged = new Set<string | null>();

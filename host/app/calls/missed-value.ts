@@ -22,9 +22,13 @@ const CONCURRENT = /\bPromise\.|\.(?:then|catch)\(|\bvoid |\bawait \w+\s*(?:[;,)
 const IN_LISTS =
   "in a worker or job pool.read returns one list of rows for each statement. Write const [rows] = await pool.read(…), or const [[row]] for the first row";
 
-/** @param place of the call. */
-export function missedInWrite(place: string, value: unknown): MissedValue | null {
+const lacksReturn = (call: string): string =>
+  `the function of pool.${call} returns nothing. Write \`return\` before its query`;
+
+/** @param place of the call. @param source of the function that has written. */
+export function missedInWrite(place: string, value: unknown, source = ""): MissedValue | null {
   const { lines, name, fields } = takenAt(place);
+  if (value === null && fields.includes("value") && dropsRows(source)) return { place, reason: lacksReturn("write") };
   const isOfValue = (field = ""): boolean => !OF_RESULT.has(field) && Object.hasOwn(Object(value) as object, field);
   const inValue = (field: string): string => `\`${field}\` is in its \`value\`. ${TAKE_VALUE}`;
   const taken = fields.find(isOfValue);
@@ -63,7 +67,11 @@ const usesAsValue = (name: string, text: string): boolean =>
 export function missedInRead(place: string, result: unknown, source = ""): MissedValue | null {
   // A read whose result nobody takes may only check that the pool answers.
   if (result === undefined && dropsRows(source) && !/^\s*await /.test(takenAt(place).lines[0]?.text ?? ""))
-    return { place, reason: "the function of pool.read returns nothing. Write `return` before its query" };
+    return { place, reason: lacksReturn("read") };
+  if (typeof result === "function" && /\.(?:all|get)[\s;}]*$/.test(source))
+    return { place, reason: "the function of pool.read returns a method of its statement. Call it, as in all()" };
+  if (Object.hasOwn(Object(result) as object, "lastInsertRowid") && source.includes(".run("))
+    return { place, reason: "run() returns no rows. Call all() or get()" };
   if (!takenAt(place).fields.includes("value") || "value" in (Object(result) as object)) return null;
   return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
 }

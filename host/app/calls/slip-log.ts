@@ -11,6 +11,7 @@ import { missedInHelper, type MissedValue } from "./missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
+import { unawaitedHelper } from "./unawaited-helper.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
@@ -34,6 +35,7 @@ export const STEP_RENAMED = "a step of a job has another name in each attempt, a
 export const PROMISE_SENT = "a response of the application has a promise, which the client gets as {}";
 export const ROUTE_SILENT = "a request of the application gets no response";
 export const VALUE_MISSED = "the application misreads a result of the pool";
+export const HELPER_UNAWAITED = "the application takes a promise for its result";
 export const OBJECT_IN_TEXT = "an object has become a text in a value of an SQL statement";
 export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
@@ -61,6 +63,8 @@ export class SlipLog {
   #lookups = 0;
   readonly #returns = new Set<string>();
   #results = 0;
+  readonly #routes = new Set<string>();
+  #responses = 0;
 
   constructor(log: Pick<Log, "error" | "warn">) {
     this.#log = log;
@@ -138,11 +142,20 @@ export class SlipLog {
   /** The request is about to be answered with success. */
   succeeded(calls: PoolCalls, request: FastifyRequest): void {
     if (calls.lastFailure !== null) this.#hidden(calls);
+    if (calls.forgives && this.#responses < MAX_RESULTS) this.#readRoute(calls);
     const trace = this.files.find(calls);
     if (trace === null) return;
     const place = placeOfCall(trace, null);
     const reason = "the write of this request has not called pool.files.put(db, commit, place, content)";
     if (this.#isNew(place, FILE_UNNAMED)) this.#log.warn({ place, reason, ...fieldsOf(request) }, FILE_UNNAMED);
+  }
+
+  #readRoute({ route, request }: PoolCalls): void {
+    this.#responses += 1;
+    if (route === null || this.#routes.has(route)) return;
+    this.#routes.add(route);
+    const missed = unawaitedHelper(route);
+    if (missed !== null) this.#log.warn({ ...missed, request }, HELPER_UNAWAITED);
   }
 
   /** A wrong call fails each time, so no `catch` or `Promise.allSettled` is meant for it. */
@@ -187,7 +200,9 @@ export class SlipLog {
   overlapped(calls: PoolCalls): void {
     if (calls.route === null || !this.#isNew(calls.route, VALUE_MISSED)) return;
     const missed = missedInHelper(calls.route);
-    if (missed !== null) this.#log.warn({ ...missed, request: calls.request }, VALUE_MISSED);
+    if (missed === null) return;
+    this.#routes.add(calls.route);
+    this.#log.warn({ ...missed, request: calls.request }, VALUE_MISSED);
   }
 
   /** No error, because the write has committed. */
@@ -203,6 +218,12 @@ export class SlipLog {
 
   objectText(reason: string, place: string | null): void {
     if (this.#isNew(place, OBJECT_IN_TEXT)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
+  }
+
+  doubtfulId(place: string | null, request: string | null): void {
+    const reason =
+      "lastInsertRowid is that of another row if the statement adds none. Write `returning id`, and call get()";
+    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 
   staleRowid(place: string | null): void {

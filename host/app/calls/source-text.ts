@@ -54,13 +54,13 @@ function codeAt(place: string): { readonly bare: string; readonly at: number } {
   return { bare: source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)), at };
 }
 
-/** Returns the code before and behind the call at a place, without texts and comments. */
-function aroundCall(place: string): readonly [before: string, behind: string] {
+/** Returns the code before and behind the call at a place, and the call itself, without texts and comments. */
+export function aroundCall(place: string): readonly [before: string, behind: string, call: string] {
   const { bare, at } = codeAt(place);
   const call = bare.slice(at);
   let depth = 0;
   const end = [...call.matchAll(/[()]/g)].find(([bracket]) => (depth += bracket === "(" ? 1 : -1) === 0);
-  return [bare.slice(0, at), end === undefined ? "" : call.slice(end.index + 1)];
+  return [bare.slice(0, at), end === undefined ? "" : call.slice(end.index + 1), call.slice(0, end?.index ?? 0)];
 }
 
 /** Returns `field` for a call in `(await call(…)).field`; otherwise `null`. */

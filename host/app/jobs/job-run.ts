@@ -23,6 +23,8 @@ export interface ClaimedJob extends Claim {
 }
 
 export interface JobRunOptions {
+  /** File and line at which the application declares its jobs. */
+  readonly declaredAt?: string | null | undefined;
   /** Called when the work is done, before the commit of its end. */
   readonly onEnding: () => void;
   /** Called when the time of this attempt is over. */
@@ -153,7 +155,7 @@ export class JobRun {
         try {
           const result: unknown = await calls.enter(() => run(job));
           findDroppedJobs(currentJob());
-          if (this.#end === null) findReturnedStatement(name, result);
+          if (this.#end === null) findReturnedStatement(name, result, this.#options.declaredAt);
           this.calls.findUnawaited();
         } catch (error) {
           calls.findSlip(error);

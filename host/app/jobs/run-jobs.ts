@@ -275,7 +275,18 @@ export class JobRunner {
       onFailure(late, slip.failure?.error, { call: slip.call, place: slip.place, isLate: true });
     const run = new JobRun(
       { ...claim, data: JSON.parse(text) },
-      { pool, client: this.#client, ends, onEnding, onTimeout, onLate, signal, clock, timeoutMs },
+      {
+        pool,
+        client: this.#client,
+        ends,
+        onEnding,
+        onTimeout,
+        onLate,
+        signal,
+        clock,
+        timeoutMs,
+        declaredAt: this.#options.declaredAt,
+      },
     );
     this.#runs.add(run);
     try {

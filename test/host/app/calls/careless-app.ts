@@ -1,6 +1,7 @@
 /** Each route forgets an `await` in another way, or only seems to. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import assert from "node:assert";
+import { execFile, spawn } from "node:child_process";
 import { scrypt } from "node:crypto";
 import { lookup } from "node:dns";
 import { EventEmitter, once } from "node:events";
@@ -10,6 +11,7 @@ import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { gzip } from "node:zlib";
 import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { addJob, checkedJsonText } from "../../../../host/api/public.ts";
@@ -25,6 +27,7 @@ const add =
   (db) =>
     db.prepare("insert into t (name) values (?)").run(name);
 const INSERT = "insert into t (name) values (?)";
+const mayEnter = async (): Promise<boolean> => false;
 const bad = add("taken");
 const REFUSALS: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
   "/refused": (reply) => reply.code(401).send("log in"),
@@ -131,6 +134,37 @@ export default (async (app, { pool }) => {
     return await pool.read(request, (db) => {
       db.prepare("select name from t").all();
     });
+  });
+  app.post("/typo-after-zlib", (_request, reply) => {
+    gzip("a", (_error, bytes) => void reply.send(JSON.parse(String(bytes))));
+  });
+  app.post("/typo-after-a-program", (_request, reply) => {
+    execFile("true", (_error, text) => void reply.send(JSON.parse(text)));
+  });
+  app.post("/missing-program", (_request, reply) => {
+    spawn("/nowhere/convert").on("exit", () => void reply.send("done"));
+  });
+  app.post("/query-by-run", (request) => pool.read(request, (db) => db.prepare("select name from t").run()));
+  app.post("/uncalled-query", (request) => pool.read(request, (db) => db.prepare("select name from t").all));
+  app.post("/unreturned-id", async (request) => {
+    const { value } = await pool.write(request, (db) => {
+      db.prepare("insert into t (name) values ('unreturned') returning id").get();
+    });
+    return { value };
+  });
+  app.post("/id-of-upsert", (request) =>
+    pool.write(request, (db) => {
+      const result = db.prepare(`${INSERT} on conflict do update set name = name`).run("taken");
+      return result.lastInsertRowid;
+    }),
+  );
+  app.post("/id-of-nothing", (request) =>
+    pool.write(request, (db) => db.prepare(`${INSERT} on conflict do nothing`).run("taken").lastInsertRowid),
+  );
+  app.post("/promise-tested", async () => {
+    const isAllowed: unknown = mayEnter();
+    if (!isAllowed) return "no";
+    return "yes";
   });
   app.post("/in-order", (request) =>
     Promise.all([

@@ -88,6 +88,12 @@ it.each([
   ["/whole-result", "`changes` is in its `value`", "result.changes"],
   ["/field-of-result", "`id` is in its `value`", "{ id }"],
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
+  ["/query-by-run", "run() returns no rows", "pool.read"],
+  ["/uncalled-query", "as in all()", "pool.read"],
+  ["/unreturned-id", "Write `return`", "pool.write"],
+  ["/id-of-upsert", "that of another row", "lastInsertRowid"],
+  ["/id-of-nothing", "that of another row", "lastInsertRowid"],
+  ["/promise-tested", "mayEnter(…) returns a promise", "mayEnter"],
   ["/unreturned-rows", "Write `return`", "pool.read"],
   ["/unfound", "missing before findBook(…)", "findBook"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
@@ -764,6 +770,9 @@ it("the writes of a request keep their order while they wait for its read", asyn
 it.each([
   ["/typo-in-a-callback", "readFile"],
   ["/typo-after-a-lookup", "localhost"],
+  ["/typo-after-zlib", "gzip"],
+  ["/typo-after-a-program", "execFile"],
+  ["/missing-program", "/missing-program"],
   ["/wrong-password", "scrypt"],
   ["/thrown-on", "/thrown-on"],
   ["/unheard-stream", "/unheard-stream"],
@@ -864,6 +873,7 @@ it("a use of db in a timer that nobody catches is blamed on its line", async () 
 it("an error that a timer throws on purpose ends the process", async () => {
   await start();
   await post("/gives-up").catch(() => undefined);
+  await until(() => errors.some((line) => line.includes("begun by POST /gives-up")));
   await until(() => host.exitCode !== null);
   expect(host.exitCode).toBe(70);
 });

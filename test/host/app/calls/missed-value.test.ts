@@ -2,6 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { missedInRead, missedInWrite } from "../../../../host/app/calls/missed-value.ts";
+import { unawaitedHelper } from "../../../../host/app/calls/unawaited-helper.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();
@@ -65,4 +66,22 @@ it.each([
   const place = `${file}:${before.length}:${before.at(-1)!.length + 1}`;
   const find = source.includes("write") ? missedInWrite : missedInRead;
   expect(find(place, { lastInsertRowid: 1 }) !== null).toBe(isNamed);
+});
+
+it.each([
+  ["if (!find(1)) return 404;", true],
+  ["const { title } = find(1);", true],
+  ["return await find(Number(id)).title;", true],
+  ['const book = find(1); return "copy of " + book.title;', true],
+  ["const book = await find(1); return book.title;", false],
+  ["return (await find(1)).title;", false],
+  ["const book = find(1); return (await book).title;", false],
+  ["const book = find(1); return book.then((book) => book.title);", false],
+  ["return books.find(isNew).title;", false],
+  ["const find = () => 1; if (find()) return 1;", false],
+  ["// if (find(1))", false],
+])("the host finds an async function without await in `%s`: %s", (line, isNamed) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, `async function find() {}\napp.get("/", async () => {\n${line}\n});\nif (find()) other();`);
+  expect(unawaitedHelper(`${file}:2:5`)?.place ?? null).toBe(isNamed ? `${file}:3` : null);
 });

@@ -82,7 +82,9 @@ test("a job that returns its statement in place of passing it to complete is nam
   await ended();
   const named = (): readonly unknown[] => errors.filter(({ reason }) => String(reason).includes("job returning has"));
   await until(() => named().length > 0);
-  expect(named()).toMatchObject([{ msg: "a statement of the application has not run" }]);
+  expect(named()).toMatchObject([
+    { msg: "a statement of the application has not run", place: expect.stringMatching(/\.ts:\d+/) },
+  ]);
 });
 
 test("a job ends after the writes that it does not await, and fails with them, but its process goes on", async () => {
