@@ -17,7 +17,7 @@ import {
 } from "../terminal/command.ts";
 import { confirm, type YesOption } from "../terminal/confirm.ts";
 import { choosePool } from "./choose-pool.ts";
-import { requireAnswer, type ClusterClient, type ClusterSnapshot } from "./cluster-client.ts";
+import type { ClusterClient, ClusterSnapshot } from "./cluster-client.ts";
 import { clusterCommand } from "./with-client.ts";
 
 export interface Field {
@@ -115,13 +115,10 @@ export const TO: Field = {
   example: "host-b",
 };
 
-/** @throws {HotspareError} HS_USAGE, HS_UNREACHABLE */
-export function poolOf({ client, snapshot, subject, options }: Order<PoolOption>): PoolId {
-  const name = subject || options.pool;
-  // Only hosts know the pools that operators have added.
-  if (name !== undefined && !client.config.pools.some(({ id }) => id === name)) requireAnswer(snapshot);
-  return choosePool(client.config, name);
-}
+export const poolOf = ({ client, snapshot, subject, options }: Order<PoolOption>): PoolId =>
+  choosePool(client.config, subject || options.pool, {
+    isFileAlone: snapshot.hosts.every(({ report }) => report === null),
+  });
 
 /** Says who does it and why, as recorded in a fence. */
 export const causeOf = ({ client, options: { reason } }: Pick<Order, "client" | "options">, what: string): string =>

@@ -267,11 +267,11 @@ describe("switchover of a pool that runs a server", () => {
   });
 });
 
-test("switchover does not deny that a pool exists while no host can say which ones operators have added", async () => {
-  expect(await switchover("--pool", "added")).toMatchObject({ code: 64 });
+test("switchover says that it does not know added pools while no host answers", async () => {
+  expect((await switchover("--pool", "added")).err).not.toContain("No host answers");
   for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
   expect(await switchover("--pool", "added")).toMatchObject({
-    code: 69,
-    err: expect.stringContaining("HS_UNREACHABLE"),
+    code: 64,
+    err: expect.stringContaining("No host answers"),
   });
 });
