@@ -30,6 +30,7 @@ export interface DiskStateOptions {
 }
 
 const PROGRESS_MS = 1000;
+const SKIPPED = "the host has restored an older checkpoint; hotspare vault verify checks the newer one";
 
 export class DiskState implements LocalState {
   readonly #options: DiskStateOptions;
@@ -73,6 +74,7 @@ export class DiskState implements LocalState {
     });
     switch (result.type) {
       case "restored":
+        for (const { error } of result.skipped) this.#options.log.warn({ reason: error.message }, SKIPPED);
         this.#replace(generation, aside);
         this.#restored = { slot: result.head.slot, hash: result.manifest.stateHash as Sha256 };
         return { type: "restored", head: result.head };

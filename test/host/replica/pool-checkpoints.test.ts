@@ -1,5 +1,6 @@
 /** When a pool's image thread ends, and which state hashes count. Other tests cover images. */
-import { describe, expect, test } from "vitest";
+import { globSync, truncateSync } from "node:fs";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { ImageThreadLimit } from "../../../host/checkpoint/image-thread-limit.ts";
 import type { LocalState } from "../../../host/replica/local-state.ts";
 import { PoolCheckpoints, type PoolCheckpointsOptions } from "../../../host/replica/pool-checkpoints.ts";
@@ -7,6 +8,7 @@ import type { Head } from "../../../shared/formats/journal/head.ts";
 import { parseNodeId, parsePoolId, type Sha256 } from "../../../shared/ids.ts";
 import { silentLog } from "../../../shared/log.ts";
 import { until } from "../../until.ts";
+import { add, Cluster } from "./cluster.ts";
 import { HandClock } from "./hand-clock.ts";
 import type { ImageTaker } from "../../../host/checkpoint/image-worker.ts";
 
@@ -150,4 +152,19 @@ describe("after a restore, the state hashes of the former copy do not count", ()
     await until(() => checkpoints.hashes.some(({ slot }) => slot === 2));
     expect(checkpoints.hashes).toEqual([{ slot: 2, hash: HASH }]);
   });
+});
+
+test("a host that skips a damaged checkpoint names it in its log", async () => {
+  const cluster = new Cluster();
+  onTestFinished(() => cluster.end());
+  const { pool, checkpoints } = await cluster.equip("host-a", { first: true });
+  await until(() => pool.serving);
+  await checkpoints.take("the older one");
+  await pool.write(add("x"));
+  const { slot } = await checkpoints.take("the damaged one");
+  truncateSync(globSync(`${cluster.vaultFolder}/pools/*/checkpoints/*.zst`).toSorted().at(-1)!, 10);
+  const warnings: object[] = [];
+  const b = await cluster.start("host-b", { log: { ...silentLog, warn: (fields) => void warnings.push(fields) } });
+  await until(() => b.report(0).slot >= slot);
+  expect(warnings).toMatchObject([{ reason: expect.stringContaining(`${slot}-`) }]);
 });
