@@ -1,6 +1,6 @@
 /** Finds hooks whose program or key this machine lacks. A host would notice that only at a takeover, and tell only its log. */
 import { statSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Config, SecretSource } from "../../../shared/config/settings/config.ts";
 import { isDenied, reasonOf } from "../../../shared/errors.ts";
 import { readWebhookKeys } from "../../../host/hooks/call-hook.ts";
@@ -8,6 +8,7 @@ import { PROGRAM_FOLDERS } from "../takeover/address-program.ts";
 import type { MissingHook } from "./findings/facts.ts";
 
 const EXECUTABLE = 0o111;
+const ROOT = 0;
 
 /** @param path the variable PATH of this user. A host may have it, or that of systemd. */
 export async function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""): Promise<readonly MissingHook[]> {
@@ -28,10 +29,15 @@ export async function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""):
 async function keyProblemOf(secret: SecretSource): Promise<string | null> {
   if (!("file" in secret)) return null;
   try {
+    const [user, owner] = [dirname(secret.file), secret.file].map(
+      (path) => statSync(path, { throwIfNoEntry: false })?.uid,
+    );
+    if (owner === ROOT && user !== ROOT)
+      return `has its key in ${secret.file}, which belongs to root and not to user ${user}, who owns that folder`;
     await readWebhookKeys(secret, {});
     return null;
   } catch (error) {
-    return error instanceof Error && isDenied(error.cause) ? null : reasonOf(error);
+    return isDenied(error) || (error instanceof Error && isDenied(error.cause)) ? null : reasonOf(error);
   }
 }
 

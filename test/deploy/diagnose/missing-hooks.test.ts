@@ -1,4 +1,4 @@
-import { chmodSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configurationFindings } from "../../../deploy/cli/diagnose/findings/configuration-findings.ts";
@@ -59,3 +59,17 @@ test("the doctor names an application that its user may not read", () => {
   if (isRoot) process.seteuid?.(0);
   expect(text).toContain("This user may not read");
 });
+
+test.runIf(process.geteuid?.() === 0)(
+  "the doctor names a key that root has made in the folder of the service",
+  async () => {
+    const hooks = 'hooks: [{ on: primary, url: "https://hooks.example.org/", secret: { file: service/hook.key } }]';
+    const file = join(folder, "service/hook.key");
+    mkdirSync(join(folder, "service"));
+    chownSync(join(folder, "service"), 850, 850);
+    writeFileSync(file, `whsec_${Buffer.alloc(32, 7).toString("base64")}\n`, { mode: 0o600 });
+    expect(await namedOf(hooks)).toEqual(["hooks[0]"]);
+    chownSync(file, 850, 850);
+    expect(await namedOf(hooks)).toEqual([]);
+  },
+);
