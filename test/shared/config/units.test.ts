@@ -105,6 +105,7 @@ describe("addresses", () => {
 describe("the suggestion for an unknown word", () => {
   it.each([
     ["intervall", "interval"],
+    ["polos", "pools"],
     ["helth", "health"],
     ["Pools", "pools"],
     ["zebra", null],
