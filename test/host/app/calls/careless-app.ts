@@ -145,6 +145,7 @@ export default (async (app, { pool }) => {
     spawn("/nowhere/convert").on("exit", () => void reply.send("done"));
   });
   app.post("/query-by-run", (request) => pool.read(request, (db) => db.prepare("select name from t").run()));
+  // oxlint-disable-next-line typescript/unbound-method -- that is the slip
   app.post("/uncalled-query", (request) => pool.read(request, (db) => db.prepare("select name from t").all));
   app.post("/unreturned-id", async (request) => {
     const { value } = await pool.write(request, (db) => {
