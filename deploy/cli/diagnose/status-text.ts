@@ -165,7 +165,8 @@ function clockText({ clockOffsetMs, clockErrorMs }: Clocked): string | null {
 type Clocked = Pick<HostStatus, "clockOffsetMs" | "clockErrorMs">;
 
 function proxyTable(status: ClusterStatus, { colours, own }: StatusLook): string {
-  const { proxies } = status;
+  const { proxies, hosts } = status;
+  const versions = new Set([...hosts, ...proxies].flatMap(({ release, version }) => release ?? version ?? []));
   const rows = proxies.map((proxy) => [
     nodeName(proxy.id, own),
     healthText(proxy.health, colours),
@@ -173,6 +174,7 @@ function proxyTable(status: ClusterStatus, { colours, own }: StatusLook): string
     clockText(proxy),
     safeText(
       [
+        ...(versions.size > 1 && proxy.release ? [`version ${proxy.release}`] : []),
         ...configRemark(proxy, status),
         ...nodeRemarks(proxy),
         ...(proxy.agrees === false && proxy.differs ? [proxy.differs] : []),

@@ -125,6 +125,28 @@ describe("status", () => {
     expect(out).not.toContain("\u001B");
   });
 
+  test.each([
+    ["0.3.0", false],
+    ["0.1.0", true],
+  ])("names the version %s of a proxy beside hosts of 0.3.0: %s", async (version, isNamed) => {
+    const hosts = [
+      {
+        id: "host-1",
+        role: "primary",
+        health: "up",
+        reason: null,
+        clockOffsetMs: 0,
+        configHash: null,
+        alarms: [],
+        version: "0.3.0",
+      },
+    ];
+    const { out } = await status(
+      configOf([await proxy({}, { self: "proxy-1", hosts, proxies: [{ id: "proxy-1", version }] })], [1]),
+    );
+    expect(/^proxy-1 .*version 0/m.test(out)).toBe(isNamed);
+  });
+
   test("adds up the requests that wait at all proxies, and says if some are elsewhere", async () => {
     const { out } = await status(configOf([await proxy({ parked: 3 }), await proxy({ parked: 4 })], [1, 2]));
     expect(out).toMatch(/parked +remarks[^]*main .* 7 *$/m);
