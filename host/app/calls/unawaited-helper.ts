@@ -35,7 +35,7 @@ function misusedAt(name: string, code: string): number | null {
   const kept = code.matchAll(new RegExp(String.raw`\bconst (\w+)(?::[^=]+)?\s*=\s*${name}\(`, "g"));
   const found =
     new RegExp(direct).exec(code) ??
-    kept.find((call) => isMisused(call[1] ?? "", code.slice(call.index + call[0].length)));
+    [...kept].find((call) => isMisused(call[1] ?? "", code.slice(call.index + call[0].length)));
   return found?.index ?? null;
 }
 

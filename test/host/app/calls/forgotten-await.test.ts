@@ -12,6 +12,7 @@ import { until } from "../../../until.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 interface Line {
+  readonly route?: string;
   readonly msg: string;
   readonly place?: string;
   readonly reason?: string;
