@@ -36,6 +36,7 @@ import { watchMembers } from "../shared/vault/members/watch-members.ts";
 import { vaultMarkOf } from "../shared/vault/vault-place.ts";
 import { addressHelperPath } from "./addresses/address-helper.ts";
 import { hardwareOf } from "./addresses/hardware-of.ts";
+import { isOverloaded } from "./addresses/is-overloaded.ts";
 import { hasConnections } from "./addresses/has-connections.ts";
 import { orderCertificate } from "./certificates/order-certificate.ts";
 import { DrillTimer, type DrillTimerOptions } from "./drills/drill-timer.ts";
@@ -130,6 +131,7 @@ export async function runProxy(
       dialHelper: () => dialPath(addressHelperPath(process.env, id)),
       hasConnections,
       hardwareOf,
+      isOverloaded,
     },
     ...(identity instanceof IssuedIdentity && {
       certificateParts: { secret, identity, readCa: (file) => readFile(file, "utf8"), order: orderCertificate },

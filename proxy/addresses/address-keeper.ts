@@ -364,6 +364,7 @@ export class AddressKeeper {
     const more = {
       witnessed: witnessedBy(this.#state),
       moving: this.#movers?.taking.filter((address) => !this.#state.announced.has(address)) ?? [],
+      overloaded: this.#options.isOverloaded(),
       reloads: this.#isReloading || this.#service.inherited !== null || clock.monotonicMs() < this.#busyUntilMs,
     };
     this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, ...more }, config().proxies);

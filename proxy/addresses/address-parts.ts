@@ -10,6 +10,8 @@ export interface AddressParts extends Pick<SharedAddressesOptions, "hasConnectio
   readonly keys: Pick<KeyRing, "signing" | "accepted">;
   /** Connects to the address helper of this machine. */
   readonly dialHelper: () => Socket;
+  /** Returns whether this machine has so much work that beats may be late. */
+  readonly isOverloaded: () => boolean;
   /** For commands that move addresses. */
   readonly env: Env;
   /** Returns the hardware address of an interface of this machine; `null`: it has none. */

@@ -30,6 +30,7 @@ const Beat = Type.Object({
   /** Where the sender listens. */
   at: Type.Optional(Type.Object({ host: Type.String(), port: Type.Integer({ minimum: 1, maximum: 65_535 }) })),
   reloads: Type.Optional(Type.Boolean()),
+  overloaded: Type.Optional(Type.Boolean()),
   unheard: Type.Optional(Type.Array(Type.String())),
 });
 

@@ -96,6 +96,8 @@ export interface HolderReport extends HolderFitness {
   readonly moving?: readonly string[];
   /** Its beats may be late: it reads a new configuration, or a new process takes its place, which closes its port for a moment. */
   readonly reloads?: boolean;
+  /** Its beats may be late, because its machine has far more work than processors. */
+  readonly overloaded?: boolean;
 }
 
 export interface Passing {
@@ -235,7 +237,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
 export function silentLimitMs(peer: HolderPeer): number {
   const { gapMs, slackMs, isRefused, heardMs, stalledMs = Number.NEGATIVE_INFINITY } = peer;
   if (isRefused) return REFUSED_MS;
-  const mayBeLate = hasMoreWork(peer) || heardMs - stalledMs < STALL_MEMORY_MS;
+  const mayBeLate = hasMoreWork(peer) || peer.report.overloaded === true || heardMs - stalledMs < STALL_MEMORY_MS;
   return slackMs + (mayBeLate ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
 }
 

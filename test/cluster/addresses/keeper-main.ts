@@ -7,6 +7,7 @@
 import { createInterface } from "node:readline";
 import { AddressKeeper } from "../../../proxy/addresses/address-keeper.ts";
 import { hardwareOf } from "../../../proxy/addresses/hardware-of.ts";
+import { isOverloaded } from "../../../proxy/addresses/is-overloaded.ts";
 import { hasConnections } from "../../../proxy/addresses/has-connections.ts";
 import type { Writer } from "../../../proxy/core/addresses/holder-state.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
@@ -51,6 +52,7 @@ function start(): AddressKeeper {
     }),
     hasConnections,
     hardwareOf,
+    isOverloaded,
     onEvent: () => undefined,
     onRelease: () => undefined,
   });

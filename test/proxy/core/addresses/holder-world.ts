@@ -65,6 +65,8 @@ export class HolderWorld {
   byCommand: readonly string[] = [];
   /** Whether helpers can keep the connections of an address that evens the shares. */
   canShare = true;
+  /** Whether all machines have a high load. */
+  overloaded = false;
   /** Each takeover, in order. */
   readonly takeovers: string[] = [];
   readonly ids: readonly NodeId[];
@@ -226,7 +228,7 @@ export class HolderWorld {
 
   #send(from: NodeId): void {
     const { state, moving = [] } = this.#of(from);
-    const report = { ...reportOf(state), witnessed: witnessedBy(state), moving };
+    const report = { ...reportOf(state), witnessed: witnessedBy(state), moving, overloaded: this.overloaded };
     for (const to of this.ids) {
       if (to === from || this.#random(100) < this.loss) continue;
       this.#beats.push({ atMs: this.nowMs + 1 + this.#random(15), from, to, report });

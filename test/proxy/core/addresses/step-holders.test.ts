@@ -433,6 +433,21 @@ describe("the holder of a floating address", () => {
     expect(world.takeovers).toEqual([]);
   });
 
+  it("may be silent for a second on an overloaded machine, unless its process has ended", () => {
+    const world = Object.assign(settled(), { overloaded: true });
+    world.run(CALM_MS);
+    world.pause(FIRST);
+    world.run(700);
+    world.resume(FIRST);
+    world.run(CALM_MS);
+    expect(world.takeovers).toEqual([]);
+    world.kill(FIRST);
+    world.run(50);
+    world.refuse(FIRST);
+    world.run(NOTICED_MS);
+    expect(world.layout()).toEqual([[SECOND]]);
+  });
+
   it("changes for even shares at the address whose clients keep their connections", () => {
     const addresses = ["10.0.0.100", "10.0.1.100"];
     const fitness = { ready: true, routed: true, leaving: false, shares: [], able: addresses };
