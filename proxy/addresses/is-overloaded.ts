@@ -1,3 +1,4 @@
+/** Tells whether this machine has so much work that a proxy may stall. The load average follows a sudden load late. */
 import { cpus, loadavg } from "node:os";
 
 const THREADS_PER_CORE = 2;
