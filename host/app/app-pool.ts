@@ -20,7 +20,7 @@ import { scopedKey } from "./request-identity.ts";
 import type { RequestScope } from "./request-scope.ts";
 import { watchedFiles } from "./watched-files.ts";
 import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
-import { missedInRead, missedInWrite, type MissedValue } from "./calls/missed-value.ts";
+import { missedInRead, missedInWrite, type MissedValue } from "./calls/source/missed-value.ts";
 import { LISTENER_FAILED, WRITE_REFUSED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
 

@@ -9,7 +9,7 @@ import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { InnerPromises } from "./inner-promises.ts";
 import type { SlipLog } from "./slip-log.ts";
-import { dropsStatement } from "./source-text.ts";
+import { dropsStatement } from "./source/source-text.ts";
 import { noteError } from "./unhandled-failures.ts";
 
 export interface DbUse {

@@ -2,7 +2,7 @@
  * Finds keys of writes that repeat by mistake. A write with a key that was used before does nothing, and its caller gets the
  * result of the first. These are warnings, because an application may mean it.
  */
-import { sourceAt } from "./source-text.ts";
+import { sourceAt } from "./source/source-text.ts";
 
 /** A write with a doubtful key. */
 export interface DoubtfulKey {

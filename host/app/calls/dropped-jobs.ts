@@ -5,7 +5,7 @@
  */
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import { MAKES_NEW, sourceOfKey } from "./doubtful-keys.ts";
-import { placeOfProperty } from "./source-text.ts";
+import { placeOfProperty } from "./source/source-text.ts";
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */

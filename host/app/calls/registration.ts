@@ -7,7 +7,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import { abortedPlaces } from "../../../shared/runtime/application-place.ts";
 import { OWN_CODE, type Slip } from "./pool-calls.ts";
-import { restOfFunction } from "./source-text.ts";
+import { restOfFunction } from "./source/source-text.ts";
 
 const LIMIT_MS = 30_000;
 const ENDLESS = `its plugins did not register within ${LIMIT_MS / 1000} s. Is an \`await\` missing before a function that calls app.register?`;

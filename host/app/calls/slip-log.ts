@@ -7,11 +7,11 @@ import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import { OWN_CALLBACK, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
-import { missedInHelper, type MissedValue } from "./missed-value.ts";
+import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
-import { unawaitedHelper } from "./unawaited-helper.ts";
+import { unawaitedHelper } from "./source/unawaited-helper.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";

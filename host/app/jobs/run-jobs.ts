@@ -6,7 +6,7 @@
 import { rest, sleep } from "../../../shared/clock.ts";
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import type { AppWorker, AppWorkerOptions, Query, WorkerPool } from "../app-worker.ts";
-import { placeOfProperty } from "../calls/source-text.ts";
+import { placeOfProperty } from "../calls/source/source-text.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { asJobWorker, noteJobs, tellJobFailure, tellUnknownJob } from "../workers/worker-notices.ts";

@@ -13,7 +13,7 @@ import {
   type WorkerRequest,
 } from "./worker-messages.ts";
 import { DoubtfulKeys } from "../calls/doubtful-keys.ts";
-import { missedInLists } from "../calls/missed-value.ts";
+import { missedInLists } from "../calls/source/missed-value.ts";
 import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { findObjectText, strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";

@@ -5,7 +5,7 @@
 import { writeSync } from "node:fs";
 import type { DoubtfulKey } from "../calls/doubtful-keys.ts";
 import type { DroppedJob } from "../calls/dropped-jobs.ts";
-import type { MissedValue } from "../calls/missed-value.ts";
+import type { MissedValue } from "../calls/source/missed-value.ts";
 import type { CurrentJob } from "./current-job.ts";
 
 export type WorkerNotice =

@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { missedInRead, missedInWrite } from "../../../../host/app/calls/missed-value.ts";
-import { unawaitedHelper } from "../../../../host/app/calls/unawaited-helper.ts";
+import { missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
+import { unawaitedHelper } from "../../../../host/app/calls/source/unawaited-helper.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { dropsStatement, placeOfProperty, restOfFunction } from "../../../../host/app/calls/source-text.ts";
+import { dropsStatement, placeOfProperty, restOfFunction } from "../../../../host/app/calls/source/source-text.ts";
 
 function saved(source: string): string {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-source-"));
