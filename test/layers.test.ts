@@ -66,6 +66,7 @@ const LAYERS: readonly string[] = [
   "host/app/modules",
   "host/app/calls",
   "host/app/calls/responses",
+  "host/app/calls/source",
   "host/voting",
   "host/replica",
   "host/checkpoint",

@@ -142,7 +142,7 @@ export default (async (app, { pool }) => {
     execFile("true", (_error, text) => void reply.send(JSON.parse(text)));
   });
   app.post("/missing-program", (_request, reply) => {
-    spawn("/nowhere/convert").on("exit", () => void reply.send("done"));
+    spawn(`${process.execPath}-missing`).on("exit", () => void reply.send("done"));
   });
   app.post("/query-by-run", (request) => pool.read(request, (db) => db.prepare("select name from t").run()));
   // oxlint-disable-next-line typescript/unbound-method -- that is the slip
