@@ -59,6 +59,8 @@ const SWEEP_MS = 1000;
 const PROBE_MS = 30_000;
 /** How long an idle connection stays open when the proxy stops, because a client's request may be on its way. */
 const LEAVE_MS = 500;
+/** The same when a proxy that goes on gives an address up. Nobody waits for that, and each response tells its client of the end. */
+const RELEASE_MS = 5000;
 /**
  * How long an idle connection that was closed still reads, so that a request that crosses the close meets no reset. Many
  * clients see the close only when they send again, and none may hold up a proxy that stops.
@@ -161,7 +163,7 @@ export class ClientListener {
     for (const address of addresses) {
       if (this.#released.has(address)) continue;
       this.#released.set(address, [
-        this.#leaveAfter(Math.min(graceMs, LEAVE_MS), () => this.#connectionsTo(address)),
+        this.#leaveAfter(Math.min(graceMs / 2, RELEASE_MS), () => this.#connectionsTo(address)),
         deadline(clock, graceMs, () => {
           for (const [, connection] of this.#connectionsTo(address)) connection.destroy();
         }),
