@@ -10,6 +10,7 @@ import {
   CHANGE_DROPPED,
   FILE_UNNAMED,
   HELPER_UNAWAITED,
+  JOB_BUSY,
   JOB_DROPPED,
   JOB_KEYLESS,
   JOB_UNAWAITED,
@@ -296,6 +297,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [WRITE_NESTED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [CHANGE_DROPPED]: (fields) => mistake(`${prefixOf(fields["request"])}${CHANGE_DROPPED}`, fields),
+    [JOB_BUSY]: (fields) => mistake(JOB_BUSY, fields),
     [JOB_KEYLESS]: (fields) => mistake("each attempt of a job may repeat the write", fields),
     [STEP_RENAMED]: (fields) => mistake("each attempt of a job repeats the step", fields),
     [JOB_UNAWAITED]: (fields) => mistake("a job did not await pool.read", fields),

@@ -21,6 +21,7 @@ export const SLIP_INSIDE = "an async function inside a write or read failed, and
 export const CALLBACK_FAILED = "a callback of the application failed";
 export const LISTENER_FAILED = "a listener of the application failed";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
+export const JOB_BUSY = "a job keeps its worker busy";
 export const JOB_DROPPED = "a job of the application was not added";
 export const WRITE_REFUSED = "a write of the application was refused";
 export const CHANGE_DROPPED = "a statement of the application has not run";

@@ -17,6 +17,8 @@ export const LEFT = 0;
 export const UNANSWERED = 1;
 /** A main thread that leaves so many looks without an answer is busy. */
 const BUSY_LOOKS = 2;
+/** After so many the log names the job. Its time limit may be minutes away. */
+const LONG_LOOKS = 5;
 /** In a thread `process.stderr` belongs to the main thread, which is busy. */
 const STANDARD_ERROR = 2;
 
@@ -24,6 +26,8 @@ export class BusyLimit {
   readonly #looks: Int32Array;
   readonly #clock: Clock;
   readonly #ask: () => void;
+  /** Names of the jobs that the log has: some compute for long on purpose. */
+  readonly #named = new Set<string>();
   #isWatching = false;
 
   /** @param ask lets the main thread store 0 as `UNANSWERED`. */
@@ -49,6 +53,7 @@ export class BusyLimit {
     if (found > 1 && Atomics.add(this.#looks, UNANSWERED, 1) >= BUSY_LOOKS) {
       const busy = await findBusyJob(this.#clock);
       if (busy?.job !== undefined) sendNotice({ type: "job", ...busy.job, reason: null });
+      if (busy !== null && Atomics.load(this.#looks, UNANSWERED) > LONG_LOOKS) this.#name(busy);
     }
     this.#isWatching = false;
     if (found === 0) return;
@@ -56,6 +61,14 @@ export class BusyLimit {
     // The main thread may have set another limit meanwhile.
     Atomics.compareExchange(this.#looks, LEFT, found, found - 1);
     this.#lookLater();
+  }
+
+  #name(busy: BusyJob): void {
+    const name = busy.job?.name;
+    if (name === undefined || this.#named.has(name)) return;
+    this.#named.add(name);
+    const reason = `job ${name} has made no pause for ${(LONG_LOOKS * LOOK_MS) / 1000} s, and other jobs wait. Is there an endless loop?`;
+    sendNotice({ type: "busy", place: nearestPlace(busy), reason });
   }
 
   #end(busy: BusyJob | null): never {

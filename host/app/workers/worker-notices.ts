@@ -16,6 +16,7 @@ export type WorkerNotice =
   | ({ readonly type: "missing" | "object" } & ValuesNotice)
   /** The function of the worker has returned without starting the jobs that its module defines. */
   | { readonly type: "idle"; readonly module: string }
+  | { readonly type: "busy"; readonly place: string | null; readonly reason: string }
   | ({ readonly type: "key" } & DoubtfulKey)
   | ({ readonly type: "misread" } & MissedValue)
   | ({ readonly type: "dropped" } & DroppedJob);

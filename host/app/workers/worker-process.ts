@@ -178,6 +178,7 @@ const NOTICE = new MessageSchema(
     }),
     Type.Object({ type: Type.Literal("idle"), module: Type.String() }),
     Type.Object({ type: Type.Literal("misread"), place: Type.String(), reason: Type.String() }),
+    Type.Object({ type: Type.Literal("busy"), place: textOrNull, reason: Type.String() }),
     Type.Object({ type: Type.Literal("key"), place: textOrNull, reason: Type.String() }),
     Type.Object({
       type: Type.Literal("dropped"),

@@ -10,6 +10,7 @@ import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervis
 import type { LastEnd } from "../app-worker.ts";
 import {
   CHANGE_DROPPED,
+  JOB_BUSY,
   JOB_DROPPED,
   JOB_KEYLESS,
   JOB_UNAWAITED,
@@ -169,6 +170,7 @@ export class AppWorkerSlot {
       const { place, statement, reason } = notice;
       return this.#log.warn({ place, statement, reason }, notice.type === "missing" ? VALUES_MISSING : OBJECT_IN_TEXT);
     }
+    if (notice.type === "busy") return this.#log.warn({ place: notice.place, reason: notice.reason }, JOB_BUSY);
     if (notice.type === "key") return this.#log.warn({ place: notice.place, reason: notice.reason }, KEY_DOUBTFUL);
     if (notice.type === "misread") return this.#log.warn({ place: notice.place, reason: notice.reason }, VALUE_MISSED);
     if (notice.type === "dropped")

@@ -107,3 +107,11 @@ test("a job whose error has no line is named with the place of its declaration",
   const place = expect.stringMatching(/job-worker\.ts:\d+/);
   expect(errors).toContainEqual(expect.objectContaining({ job: "placeless", place }));
 });
+
+test("the log names the line of an endless loop in a job long before its time limit", async () => {
+  await add("spinning");
+  const named = () => errors.find(({ reason }) => String(reason).startsWith("job spinning has made no pause"));
+  await until(() => named() !== undefined, { everyMs: 20 });
+  expect(named()).toMatchObject({ place: expect.stringMatching(/job-worker\.ts:\d+/) });
+  await ask("jobs", { method: "DELETE" });
+});

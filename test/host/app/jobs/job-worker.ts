@@ -239,6 +239,11 @@ export default runJobs({
     },
     timeout: 50,
   },
+  spinning: {
+    run: () => {
+      for (;;);
+    },
+  },
   stuck: {
     timeout: 50,
     retries: 0,
