@@ -64,7 +64,8 @@ export class StandbyCopy {
       // The pool may not change for long.
       if (this.failure !== null) clock.after(FULL_MS, () => void this.follow());
       // The state has no tables yet, or another one replaces it.
-      log.info({ reason: reasonOf(error) }, "the data of the program is not there yet");
+      const reason = reasonOf(error).replace(/^no such table: .*/, "this copy of the pool is still empty");
+      log.info({ reason }, "the data of the program is not there yet");
     }
   }
 
