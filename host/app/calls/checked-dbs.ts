@@ -190,6 +190,8 @@ export class CheckedDbs {
   }
 
   #rows(rows: IterableIterator<Row>, call: Call): IterableIterator<Row> {
+    // The statement runs only if somebody asks for a row.
+    call.unused += 1;
     const made = {
       return: () => rows.return?.() ?? { done: true as const, value: undefined },
       next: () => this.#guard(call, () => rows.next()),

@@ -29,7 +29,7 @@ export function placeOfProperty(place: string, name: string): string {
 /** A call of `prepare` that is a whole statement, so that nothing can run what it returns. */
 const LONE_PREPARE = /[{;}]\s*\w+\.prepare\([^()]*\)(?!\s*[.?[])/;
 const NAMED_PREPARE = /\b(?:const|let) (\w+)\s*=\s*\w+\.prepare\([^()]*\)(?!\s*[.?[])/g;
-const UNCALLED = /[{;}]\s*\w+(?:\.prepare\([^()]*\))?\s*\.run\s*[;}]/;
+const UNCALLED = /[{;}]\s*\w+(?:\.prepare\([^()]*\))?\s*\.(?:run|iterate\([^()]*\))\s*[;}]/;
 
 /** Returns whether the text of a function prepares a statement and drops it. */
 export function dropsStatement(source: string): boolean {

@@ -167,6 +167,11 @@ export default (async (app, { pool }) => {
     if (!isAllowed) return "no";
     return "yes";
   });
+  app.post("/unread-insert", (request) =>
+    pool.write(request, (db) => {
+      db.prepare(`${INSERT} returning id`).iterate("unread");
+    }),
+  );
   app.post("/in-order", (request) =>
     Promise.all([
       pool.read(request, () => null),

@@ -95,6 +95,7 @@ it.each([
   ["/id-of-upsert", "that of another row", "lastInsertRowid"],
   ["/id-of-nothing", "that of another row", "lastInsertRowid"],
   ["/promise-tested", "mayEnter(…) returns a promise", "mayEnter"],
+  ["/unread-insert", "Call .run() on it", "pool.write"],
   ["/unreturned-rows", "Write `return`", "pool.read"],
   ["/unfound", "missing before findBook(…)", "findBook"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
