@@ -252,7 +252,8 @@ function judge(health: HostHealth, nowMs: number, settings: FailoverSettings): H
   const backMs = isBack ? nowMs : health.backMs;
   const wasUp = health.wasUp || verdict.type === "up";
   const troubleSinceMs = troubled ? (health.troubleSinceMs ?? troubleMs(health, nowMs)) : null;
-  const patience = isBack && wasOnlySlow(health) ? afterMistake(health.patience, nowMs) : health.patience;
+  const pools = health.report?.body.pools.length ?? 0;
+  const patience = isBack && wasOnlySlow(health) ? afterMistake(health.patience, pools, nowMs) : health.patience;
   return { ...health, verdict, backMs, wasUp, troubleSinceMs, patience };
 }
 

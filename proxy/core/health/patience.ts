@@ -19,17 +19,18 @@ export const NO_PATIENCE: Patience = { mistakes: 0, neededMs: Number.NEGATIVE_IN
 /** So many wrong verdicts change nothing: a machine may be paused now and then. */
 const FREE_MISTAKES = 2;
 const MAX_DOUBLINGS = 3;
+const MAX_MISTAKES = FREE_MISTAKES + MAX_DOUBLINGS;
+const MANY_POOLS = 16;
 
-export const afterMistake = ({ mistakes }: Patience, nowMs: number): Patience => ({
-  mistakes: Math.min(mistakes + 1, FREE_MISTAKES + MAX_DOUBLINGS),
+/** With many pools no wrong verdict is free: each moves dozens of them, which makes the next host silent. */
+export const afterMistake = ({ mistakes }: Patience, pools: number, nowMs: number): Patience => ({
+  mistakes: pools > MANY_POOLS ? MAX_MISTAKES : Math.min(mistakes + 1, MAX_MISTAKES),
   neededMs: nowMs,
 });
 
-const MANY_POOLS = 16;
-
 /** A host that has many pools to open will be slow. The wrong verdicts by which a proxy would learn that make it slower. */
 export const whileOpening = (before: Patience, pools: number, nowMs: number): Patience =>
-  pools > MANY_POOLS ? { mistakes: FREE_MISTAKES + MAX_DOUBLINGS, neededMs: nowMs } : before;
+  pools > MANY_POOLS ? { mistakes: MAX_MISTAKES, neededMs: nowMs } : before;
 
 /** Forgets one mistake for each window in which half of the present time limit would have been enough. */
 export function afterRoundTrip(before: Patience, ms: number, nowMs: number, settings: FailoverSettings): Patience {

@@ -242,3 +242,20 @@ it.each([
   for (let passedMs = 0; passedMs < silentMs; passedMs += 250) world.after(250).failed(A, "timeout");
   expect(world.verdict(A)).toBe(verdict);
 });
+
+it.each([
+  [16, "down: missed"],
+  [99, "suspect: timeout"],
+])("a host with %i pools that was wrongly down once, and is silent for 2 s again, is %s", (length, verdict) => {
+  const world = new World().atWork();
+  const report = primary(A, 1);
+  const others = Array.from({ length: length - 1 }, (_, at) => ({ ...report.pools[0]!, pool: `other-${at}` }));
+  const silence = (): string => {
+    for (let passedMs = 0; passedMs < 2000; passedMs += 250) world.after(250).failed(A, "timeout");
+    return world.verdict(A);
+  };
+  expect(silence()).toBe("down: missed");
+  for (let count = 0; count < 3; count += 1)
+    world.after(50).heard(A, { ...report, pools: [...report.pools, ...others] });
+  expect(silence()).toBe(verdict);
+});
