@@ -128,7 +128,7 @@ export interface HolderRules {
   readonly proxies: readonly NodeId[];
   /** All floating addresses, in the order of the configuration. */
   readonly addresses: readonly string[];
-  /** Those that a command moves, which breaks their connections. */
+  /** Addresses that a command moves. Such a move breaks their connections. */
   readonly byCommand?: readonly string[];
   /** Number of configured pools. Absent: few. */
   readonly pools?: number;
