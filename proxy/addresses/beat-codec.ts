@@ -9,6 +9,8 @@ import type { KeyRing } from "../../shared/signature/key-ring.ts";
 /** Larger than any list of addresses that a configuration may have. */
 const MAX_TEXT = 16_384;
 
+const Claims = Type.Array(Type.Object({ address: Type.String(), term: Type.Number() }));
+
 const Beat = Type.Object({
   from: Type.String(),
   boot: Type.String(),
@@ -21,8 +23,9 @@ const Beat = Type.Object({
   leaving: Type.Boolean(),
   shares: Type.Array(Type.Object({ address: Type.String(), machine: Type.String(), to: Type.Optional(Type.String()) })),
   able: Type.Array(Type.String()),
-  claims: Type.Array(Type.Object({ address: Type.String(), term: Type.Number() })),
+  claims: Claims,
   /** Absent from earlier versions. */
+  orphans: Type.Optional(Claims),
   hardware: Type.Optional(Type.Array(Type.String())),
   greeted: Type.Optional(Type.Array(Type.String())),
   witnessed: Type.Optional(Type.Array(Type.String())),
@@ -37,11 +40,12 @@ const Beat = Type.Object({
 type Sent = Static<typeof Beat>;
 export type Beat = Omit<
   Sent,
-  "able" | "claims" | "shares" | "hardware" | "unheard" | "witnessed" | "greeted" | "moving"
+  "able" | "claims" | "orphans" | "shares" | "hardware" | "unheard" | "witnessed" | "greeted" | "moving"
 > & {
   readonly shares: readonly Sent["shares"][number][];
   readonly able: readonly string[];
   readonly claims: readonly Sent["claims"][number][];
+  readonly orphans?: readonly Sent["claims"][number][];
   readonly hardware?: readonly string[];
   readonly greeted?: readonly string[];
   readonly witnessed?: readonly string[];

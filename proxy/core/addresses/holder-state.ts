@@ -86,6 +86,8 @@ export interface AddressClaim {
 /** What a proxy tells the others in each beat. */
 export interface HolderReport extends HolderFitness {
   readonly claims: readonly AddressClaim[];
+  /** The last claims of holders that it hears no more. A proxy that has just started may never have heard them. Absent: an older proxy. */
+  readonly orphans?: readonly AddressClaim[];
   /** Hardware addresses of its machine, by which others know it if they hear it nowhere else. */
   readonly hardware?: readonly string[];
   /** Proxies whose beats it has missed for long. A firewall often blocks only what arrives. */

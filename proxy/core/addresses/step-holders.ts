@@ -30,7 +30,7 @@ import {
 } from "./holder-state.ts";
 import { isGreetedAgain } from "./isolation.ts";
 import { dueEvenMove, isSure, mayBegin } from "./may-take.ts";
-import { isBeingMoved, isReplaced, isWitnessed, withWitnessed } from "./witnesses.ts";
+import { isBeingMoved, isReplaced, isWitnessed, orphansOf, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
   | { readonly type: "tick" }
@@ -106,11 +106,15 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
   };
 }
 
-export const reportOf = ({ own, abstains, claims, announced }: HolderState): HolderReport => ({
-  ...own,
-  ready: own.ready && !abstains,
-  claims: [...claims].filter(([address]) => announced.has(address)).map(([address, term]) => ({ address, term })),
-});
+export function reportOf(state: HolderState): HolderReport {
+  const { own, abstains, claims, announced } = state;
+  return {
+    ...own,
+    ready: own.ready && !abstains,
+    claims: [...claims].filter(([address]) => announced.has(address)).map(([address, term]) => ({ address, term })),
+    orphans: orphansOf(state),
+  };
+}
 
 /** Returns the holder of each address as this proxy sees it: only a proxy whose machine has the address. */
 export function holdersOf(state: HolderState, nowMs: number, rules: HolderRules): ReadonlyMap<string, NodeId> {
@@ -264,7 +268,8 @@ function withBeat(
     movedMs: state.prospect === "none" ? before?.movedMs : nowMs,
   };
   const terms = new Map(state.terms);
-  for (const { address, term } of report.claims) terms.set(address, Math.max(term, terms.get(address) ?? 0));
+  for (const { address, term } of [...report.claims, ...(report.orphans ?? [])])
+    terms.set(address, Math.max(term, terms.get(address) ?? 0));
   const witnessedMs = withWitnessed(state, report.witnessed);
   return { ...state, terms, witnessedMs, peers: new Map(state.peers).set(from, peer) };
 }

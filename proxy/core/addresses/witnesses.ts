@@ -2,7 +2,15 @@
  * Proxies tell one another of the holders that they hear. So one that has lost only its link to a holder leaves the address
  * where it is. Pure.
  */
-import { BEAT_MS, MAX_SILENT_MS, SILENT_MS, silentLimitMs, UNROUTED_MS, type HolderState } from "./holder-state.ts";
+import {
+  BEAT_MS,
+  MAX_SILENT_MS,
+  SILENT_MS,
+  silentLimitMs,
+  UNROUTED_MS,
+  type AddressClaim,
+  type HolderState,
+} from "./holder-state.ts";
 
 /** Short enough that nobody vouches for a dead holder any more when it counts as silent. */
 const FRESH_MS = SILENT_MS - BEAT_MS;
@@ -31,6 +39,16 @@ export function isWitnessed({ peers, witnessedMs, seenMs }: HolderState, address
     ({ heardMs, report }) => seenMs - heardMs <= FRESH_MS && report.witnessed?.includes(address),
   );
   return isTold || (isLink && holders.length > 0 && seenMs - lastMs <= MAX_SILENT_MS);
+}
+
+/** Returns the highest term of each address whose holder this proxy does not hear. The next claim must exceed it. */
+export function orphansOf({ peers, claims, terms, seenMs }: HolderState): readonly AddressClaim[] {
+  const heard = [...peers.values()].filter((peer) => seenMs - peer.heardMs <= silentLimitMs(peer));
+  const held = new Set([
+    ...claims.keys(),
+    ...heard.flatMap(({ report }) => report.claims.map(({ address }) => address)),
+  ]);
+  return [...terms].flatMap(([address, term]) => (term === 0 || held.has(address) ? [] : [{ address, term }]));
 }
 
 /** Returns whether another living proxy is taking the address by a command. Of two commands, either may take effect last. */

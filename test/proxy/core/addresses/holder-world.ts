@@ -23,6 +23,7 @@ interface Proxy {
   state: HolderState;
   running: "yes" | "paused" | "no";
   routed: boolean;
+  serving?: boolean;
   serves: boolean;
   /** The host to which it sends requests reaches the vault. */
   writes: boolean;
@@ -138,6 +139,7 @@ export class HolderWorld {
       Pick<
         Proxy,
         | "routed"
+        | "serving"
         | "serves"
         | "writes"
         | "ready"
@@ -161,14 +163,14 @@ export class HolderWorld {
       for (const [id, proxy] of this.#proxies) {
         if (proxy.running !== "yes" || proxy.nextMs > this.nowMs) continue;
         proxy.nextMs = this.nowMs + BEAT_MS;
-        const { ready, routed, serves, writes, leaving, able } = proxy;
+        const { ready, routed, serving, serves, writes, leaving, able } = proxy;
         const offer = this.canShare && !leaving ? nextEvenMove(proxy.state, this.#rules(id)) : null;
         const shares = offer === null ? proxy.shares : [{ ...offer, machine: id }];
         if (writes && this.nowMs - proxy.wroteMs >= PROBE_MS) proxy.wroteMs = this.nowMs;
         const writer = serves ? { writes: this.nowMs - proxy.wroteMs < LATE_MS, wroteMs: proxy.wroteMs } : null;
         this.#tell(id, {
           type: "own",
-          fitness: { ready, routed, leaving, shares, able },
+          fitness: { ready, routed, ...(serving !== undefined && { serving }), leaving, shares, able },
           writer,
           prospect: proxy.prospect ?? "none",
           answeredMs: serves && proxy.doubts !== true ? this.nowMs : 0,
