@@ -47,6 +47,7 @@ import {
 } from "../status/address-status.ts";
 import { BeatCodec } from "./beat-codec.ts";
 import { Beats } from "./beats.ts";
+import { Conditions } from "./conditions.ts";
 import { ContinuedService, type ContinuedServiceOptions } from "./continued-service.ts";
 import { OVERLAP_MS, type KeeperSnapshot, type SendSnapshot } from "./keeper-snapshot.ts";
 import { SharedAddresses } from "./shared-addresses.ts";
@@ -92,12 +93,13 @@ export class AddressKeeper {
   #isCutOff = false;
   readonly #shared: SharedAddresses;
   #told: AddressMemory = new Map();
-  readonly #waiting = new Set<() => void>();
+  readonly #conditions: Conditions;
 
   constructor(options: AddressKeeperOptions) {
     this.#options = options;
     this.#service = new ContinuedService(options);
     this.#shared = new SharedAddresses(options);
+    this.#conditions = new Conditions(options.clock);
     this.#state = newHolderState(options.clock.monotonicMs());
   }
 
@@ -221,11 +223,11 @@ export class AddressKeeper {
     this.#departure = "prepared";
     this.#tellMovers();
     // A command that ends after that of the next holder would lead the address back.
-    await this.#until(() => this.#movers?.isMoving !== true, LEAVE_BY_COMMAND_MS);
+    await this.#conditions.until(() => this.#movers?.isMoving !== true, LEAVE_BY_COMMAND_MS);
     const helped = this.#addresses.filter(({ on }) => on !== null).map(({ ip }) => bareIp(ip));
     const claimed = (): readonly string[] => helped.filter((address) => this.#state.claims.has(address));
     const shared = (): readonly SharedAddress[] => sharedIn(this.#movers?.states(), claimed());
-    await this.#until(() => shared().length === claimed().length, PREPARE_MS);
+    await this.#conditions.until(() => shared().length === claimed().length, PREPARE_MS);
     if (this.#departure !== "prepared") return;
     this.#shared.offer(nameSuccessors(shared(), this.#state, this.#rules));
     this.#departure = "leaving";
@@ -233,22 +235,7 @@ export class AddressKeeper {
     this.#send();
     const hasCommand = this.#addresses.some(({ move }) => move !== null);
     const limitMs = hasCommand ? LEAVE_BY_COMMAND_MS : leaveLimitMs(this.#shared.all, this.#state, this.#rules);
-    await this.#until(() => this.#state.claims.size === 0, limitMs);
-  }
-
-  /** Resolves when the condition holds after an event, or the time is over. */
-  async #until(condition: () => boolean, limitMs: number): Promise<void> {
-    if (condition()) return;
-    await new Promise<void>((resolve) => {
-      const end = (): void => {
-        cancel();
-        this.#waiting.delete(check);
-        resolve();
-      };
-      const check = (): void => void (condition() && end());
-      const cancel = this.#options.clock.after(limitMs, end);
-      this.#waiting.add(check);
-    });
+    await this.#conditions.until(() => this.#state.claims.size === 0, limitMs);
   }
 
   async #listen(): Promise<void> {
@@ -300,17 +287,18 @@ export class AddressKeeper {
       this.#tell({ type: "announced", address });
       this.#send();
     }
-    for (const check of this.#waiting) check();
+    this.#conditions.check();
   }
 
   #fitness(): HolderFitness {
-    const { accepts, someRouted, usedRouted, prospect } = this.#service.now();
+    const { accepts, someRouted, someServed, usedRouted, prospect } = this.#service.now();
     const nowMs = this.#options.clock.monotonicMs();
     if (someRouted || prospect === "takeover") this.#routedMs = nowMs;
     const states = this.#movers?.states();
     return {
       ready: this.#beats !== null && nowMs - this.#routedMs < READY_MS,
       routed: usedRouted,
+      serving: someServed,
       leaving: this.#departure === "leaving" || !accepts,
       shares: this.#shared.all,
       able: this.#ips.filter((ip) => isUsable(states?.get(ip))),
@@ -340,7 +328,7 @@ export class AddressKeeper {
     if (isChanged || [...rounds].some(([address, round]) => before.rounds.get(address) !== round)) this.#tellMovers();
     if (isChanged) this.#send();
     this.#report(nowMs);
-    for (const check of this.#waiting) check();
+    this.#conditions.check();
   }
 
   #report(nowMs: number): void {

@@ -25,6 +25,7 @@ const Beat = Type.Object({
   able: Type.Array(Type.String()),
   claims: Claims,
   /** Absent from earlier versions. */
+  serving: Type.Optional(Type.Boolean()),
   orphans: Type.Optional(Claims),
   hardware: Type.Optional(Type.Array(Type.String())),
   greeted: Type.Optional(Type.Array(Type.String())),

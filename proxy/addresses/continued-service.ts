@@ -42,11 +42,12 @@ export class ContinuedService {
 }
 
 /** A new process knows neither hosts nor decisions yet. It counts as fit as the old one was in its last report. */
-const presumedService = (own: Service, { ready, routed, leaving }: HolderReport): Service => ({
+const presumedService = (own: Service, { ready, routed, serving = routed, leaving }: HolderReport): Service => ({
   ...own,
   accepts: true,
   offline: own.offline || leaving,
   someRouted: own.someRouted || ready,
+  someServed: own.someServed || serving,
   usedRouted: own.usedRouted || routed,
   writer: own.writer ?? (routed ? { writes: true, wroteMs: Number.NEGATIVE_INFINITY } : null),
 });

@@ -20,6 +20,8 @@ export interface Service {
   /** An operator took it offline. */
   readonly offline: boolean;
   readonly someRouted: boolean;
+  /** The same, and neither a certificate nor a host without the vault spoils the answers. */
+  readonly someServed: boolean;
   readonly allRouted: boolean;
   /** The same without pools that have just been added, or that no proxy can serve. */
   readonly usedRouted: boolean;
@@ -78,6 +80,7 @@ export function serviceOf(
     accepts: serving > 0,
     offline: exclusionReason(state.decisions, self) !== null,
     someRouted: trusted > 0 && !isRefused,
+    someServed: trusted > 0 && isFit,
     allRouted: allPoolsRouted(state) && isFit && trusted === routed.size,
     usedRouted: isFit && trustsAll && waitingPools(state).every(isExcused),
     doubts: [...routed].some((host) => state.hosts.get(host)?.verdict.type === "suspect"),

@@ -47,6 +47,7 @@ export function addressForecast(
   const members = living.map((id): Member => ({
     id,
     routedForMs: Number.POSITIVE_INFINITY,
+    servingForMs: Number.POSITIVE_INFINITY,
     claims: new Map(addresses.filter(({ holder }) => holder === id).map(({ ip }) => [ip, 1])),
     fitness: {
       ready: !shutOut.includes(id),

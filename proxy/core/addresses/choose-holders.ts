@@ -44,6 +44,8 @@ export interface Member {
   readonly fitness: HolderFitness;
   /** How long `fitness.routed` has been as it is. */
   readonly routedForMs: number;
+  /** The same for `fitness.serving`. */
+  readonly servingForMs: number;
   /** The term of each of its claims. */
   readonly claims: ReadonlyMap<string, number>;
 }
@@ -119,12 +121,18 @@ const RECOVERY_MS = 8000;
 /** A holder without a host keeps an address while no other proxy has been better off for some time. */
 function mayKeep(holder: Member, address: string, members: readonly Member[]): boolean {
   if (!mayHold(holder, address)) return false;
-  if (holder.fitness.routed || holder.routedForMs < UNROUTED_MS) return true;
-  const leadMs = ({ routedForMs }: Member): number =>
-    holder.routedForMs - routedForMs >= READY_MS ? RECOVERY_MS : UNROUTED_MS;
+  if (holder.fitness.routed) return true;
+  // Among many pools on busy machines one or another nearly always waits, so that no proxy stays `routed` for long.
   return !members.some(
-    (member) => mayTake(member, address) && member.fitness.routed && member.routedForMs >= leadMs(member),
+    (member) => mayTake(member, address) && (leads(member, holder, "routed") || leads(member, holder, "serving")),
   );
+}
+
+function leads(member: Member, holder: Member, by: "routed" | "serving"): boolean {
+  if (holder.fitness[by] !== false || member.fitness[by] !== true) return false;
+  const forMs = (one: Member): number => (by === "routed" ? one.routedForMs : one.servingForMs);
+  const leadMs = forMs(holder) - forMs(member) >= READY_MS ? RECOVERY_MS : UNROUTED_MS;
+  return forMs(holder) >= UNROUTED_MS && forMs(member) >= leadMs;
 }
 
 /**
@@ -136,13 +144,15 @@ export function yieldsUnheard(holder: Member, wanted: Member | undefined, hasRiv
   return hasRival || Math.min(holder.routedForMs, wanted.routedForMs) >= READY_MS;
 }
 
-/** Prefers the proxy that the holder has named, then those with a host for every pool. */
+/** Prefers the proxy that the holder has named, then those with a host for every pool, then those with one for some. */
 function successors(members: readonly Member[], address: string, holder: Member | undefined): readonly Member[] {
   const able = members.filter((member) => member !== holder && mayTake(member, address));
   const named = able.find(({ id }) => holder?.fitness.shares.some((one) => one.address === address && one.to === id));
   if (named !== undefined && holder?.fitness.leaving === true) return [named];
   const routed = able.filter(({ fitness }) => fitness.routed);
-  if (able.length > 0) return routed.length > 0 ? routed : able;
+  const serving = able.filter(({ fitness }) => fitness.serving !== false);
+  const best = [routed, serving, able].find((group) => group.length > 0);
+  if (best !== undefined) return best;
   // Nobody has a host. A proxy that lets requests wait is better than one that closes its port.
   const isClosing = holder !== undefined && holder.fitness.leaving && !holder.fitness.ready;
   return isClosing ? members.filter((member) => mayHold(member, address)) : [];

@@ -41,7 +41,9 @@ export function whyMoved(
   if (!last.fitness.able.includes(address)) return `the machine of ${from} cannot have it`;
   // No address moves for a shorter time without a host. Each proxy measures that time a little differently.
   const isBetter = members.some(
-    ({ id, fitness }) => id === holder && (fitness.routed || (fitness.ready && !last.fitness.ready)),
+    ({ id, fitness: { routed, serving, ready } }) =>
+      id === holder &&
+      (routed || (serving === true && last.fitness.serving === false) || (ready && !last.fitness.ready)),
   );
   if (isBetter && !last.fitness.routed && last.routedForMs > UNROUTED_MS / 2)
     return `${from} has no host for some pool, or a certificate of it has expired or is not valid yet`;

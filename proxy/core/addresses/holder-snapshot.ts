@@ -55,6 +55,7 @@ export function restoredState(snapshot: HolderSnapshot, nowMs: number): HolderSt
     stalledMs: stalledAgoMs === undefined ? undefined : nowMs - stalledAgoMs,
     gapMs: FIRST_GAP_MS,
     routedMs: nowMs,
+    servingMs: nowMs,
   });
   return {
     ...newHolderState(nowMs),

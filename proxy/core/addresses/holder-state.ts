@@ -49,6 +49,8 @@ export interface HolderFitness {
   readonly ready: boolean;
   /** It has a host for every pool. */
   readonly routed: boolean;
+  /** Its clients get answers from some pool. Absent: an older proxy. */
+  readonly serving?: boolean;
   /** It stops, was taken offline, or accepts no connections: it hands its addresses over. */
   readonly leaving: boolean;
   /** Addresses that it hands over, or has handed over. It finishes their connections if the next holder passes packets on. */
@@ -120,6 +122,8 @@ export interface HolderPeer {
   readonly slackMs: number;
   /** Since when `routed` has been as it is. */
   readonly routedMs: number;
+  /** The same for `serving`. */
+  readonly servingMs: number;
   /** When this proxy last saw a pool lose its primary, wait for one or get one while it heard that one. Absent: never. */
   readonly movedMs?: number | undefined;
 }
@@ -177,6 +181,8 @@ export interface HolderState {
   readonly joinedMs: number;
   /** Since when `own.routed` has been as it is. */
   readonly routedMs: number;
+  /** The same for `own.serving`. */
+  readonly servingMs: number;
   /** Addresses of this proxy, with the term of each claim. 0: its machine first asks whether another one has the address. */
   readonly claims: ReadonlyMap<string, number>;
   /** Addresses that its machine has, which others hear of. The last holder keeps an address until then. */
@@ -220,6 +226,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   cutOffMs: Number.NEGATIVE_INFINITY,
   joinedMs: nowMs,
   routedMs: nowMs,
+  servingMs: nowMs,
   claims: new Map(),
   announced: new Set(),
   contested: new Set(),
@@ -293,7 +300,7 @@ export function withSlack(state: HolderState, nowMs: number, rules: HolderRules)
   return { ...state, peers: new Map([...state.peers, ...longer]) };
 }
 
-/** Returns how long `routed` counts as unchanged. Proxies finish a takeover of many pools several seconds apart. */
+/** Returns how long `routed` or `serving` counts as unchanged. Proxies finish a takeover of many pools several seconds apart. */
 export const routedFor = (sinceMs: number, nowMs: number, rules: HolderRules): number =>
   Math.max(0, nowMs - sinceMs - 4 * slackMsOf(rules));
 

@@ -194,7 +194,11 @@ function withEvent(state: HolderState, event: HolderEvent, nowMs: number, rules:
         answeredMs: event.answeredMs,
         ...withWriter(state, event, nowMs),
         ...withHandover(state, event, nowMs),
-        routedMs: sinceMs(state.own, event.fitness, state.routedMs, nowMs),
+        ...changeTimes(
+          { routedMs: state.routedMs, servingMs: state.servingMs, report: state.own },
+          event.fitness,
+          nowMs,
+        ),
       };
     case "beat":
       return rules.proxies.includes(event.from) && event.from !== rules.self
@@ -246,8 +250,16 @@ function withWriter(
   return { wroteMs: writer?.wroteMs ?? null, writerMs, idleMs: nowMs - writerMs };
 }
 
-const sinceMs = (before: HolderFitness, after: HolderFitness, lastMs: number, nowMs: number): number =>
-  before.routed === after.routed ? lastMs : nowMs;
+type ChangeTimes = Pick<HolderPeer, "routedMs" | "servingMs">;
+
+const changeTimes = (
+  before: (ChangeTimes & { readonly report: HolderFitness }) | undefined,
+  { routed, serving }: HolderFitness,
+  nowMs: number,
+): ChangeTimes => ({
+  routedMs: before !== undefined && before.report.routed === routed ? before.routedMs : nowMs,
+  servingMs: before !== undefined && before.report.serving === serving ? before.servingMs : nowMs,
+});
 
 function withBeat(
   state: HolderState,
@@ -263,7 +275,7 @@ function withBeat(
     slackMs: slackMsOf(rules),
     gapMs: before === undefined ? FIRST_GAP_MS : gapAfter(before, nowMs),
     stalledMs: before && stalledAfter(before, nowMs),
-    routedMs: before === undefined ? nowMs : sinceMs(before.report, report, before.routedMs, nowMs),
+    ...changeTimes(before, report, nowMs),
     // Requests wait at the holder, also after all proxies have given their pool up.
     movedMs: state.prospect === "none" ? before?.movedMs : nowMs,
   };
@@ -276,13 +288,16 @@ function withBeat(
 
 /** Returns this proxy and all that it hears, in the order of the configuration. */
 export function membersOf(state: HolderState, nowMs: number, rules: HolderRules): readonly Member[] {
+  const durations = ({ routedMs, servingMs }: ChangeTimes): Pick<Member, "routedForMs" | "servingForMs"> => ({
+    routedForMs: routedFor(routedMs, nowMs, rules),
+    servingForMs: routedFor(servingMs, nowMs, rules),
+  });
   return rules.proxies.flatMap((id): Member[] => {
-    if (id === rules.self)
-      return [{ id, fitness: state.own, routedForMs: routedFor(state.routedMs, nowMs, rules), claims: state.claims }];
+    if (id === rules.self) return [{ id, fitness: state.own, ...durations(state), claims: state.claims }];
     const peer = state.peers.get(id);
     if (peer === undefined || nowMs - peer.heardMs > silentLimitMs(peer)) return [];
     const claims = new Map(peer.report.claims.map(({ address, term }) => [address, term]));
-    return [{ id, fitness: peer.report, routedForMs: routedFor(peer.routedMs, nowMs, rules), claims }];
+    return [{ id, fitness: peer.report, ...durations(peer), claims }];
   });
 }
 

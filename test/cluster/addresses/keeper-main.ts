@@ -41,6 +41,7 @@ function start(): AddressKeeper {
       accepts: true,
       offline: false,
       someRouted: true,
+      someServed: true,
       allRouted: true,
       usedRouted: true,
       doubts: false,

@@ -67,7 +67,8 @@ it.each(["expired on", "is not valid before"])(
     const own = { ...state.own, certificates: [{ reason, isRejected: true }] };
     const beside = (content: object, isSilent = false): readonly boolean[] => {
       const peers = [{ proxy: SELF, isSilent, content: content as never }];
-      const { someRouted, allRouted } = serviceOf({ ...state, own }, SELF, SERVING, { data: null }, peers);
+      const { someRouted, someServed, allRouted } = serviceOf({ ...state, own }, SELF, SERVING, { data: null }, peers);
+      expect(someServed).toBe(allRouted);
       return [someRouted, allRouted];
     };
     expect([beside(state.own), beside(state.own, true), beside(own)]).toEqual([

@@ -9,6 +9,7 @@ const other = (fitness: Partial<HolderFitness>): Member => ({
   id: "other" as NodeId,
   fitness: { ready: true, routed: true, leaving: false, shares: [], able: [IP], ...fitness },
   routedForMs: 0,
+  servingForMs: 0,
   claims: new Map(),
 });
 const [HEARS, DEAF, OLD] = [other({ greeted: [IP] }), other({ greeted: [] }), other({})];

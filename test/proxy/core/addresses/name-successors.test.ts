@@ -14,6 +14,7 @@ const member = (id: NodeId, more: Partial<HolderFitness>): Member => ({
   id,
   fitness: { ...FIT, ...more },
   routedForMs: 0,
+  servingForMs: 0,
   claims: new Map(id === HOLDER ? [[address, 1]] : []),
 });
 

@@ -452,8 +452,14 @@ describe("the holder of a floating address", () => {
     const addresses = ["10.0.0.100", "10.0.1.100"];
     const fitness = { ready: true, routed: true, leaving: false, shares: [], able: addresses };
     const members: Member[] = [
-      { id: FIRST, fitness, routedForMs: SETTLED_MS, claims: new Map(addresses.map((address) => [address, 1])) },
-      { id: SECOND, fitness, routedForMs: SETTLED_MS, claims: new Map() },
+      {
+        id: FIRST,
+        fitness,
+        routedForMs: SETTLED_MS,
+        servingForMs: SETTLED_MS,
+        claims: new Map(addresses.map((address) => [address, 1])),
+      },
+      { id: SECOND, fitness, routedForMs: SETTLED_MS, servingForMs: SETTLED_MS, claims: new Map() },
     ];
     const moved = addresses.map((routed) => evenMove(members, { addresses, byCommand: [routed] })?.address);
     expect(moved).toEqual(addresses.toReversed());
@@ -524,7 +530,16 @@ describe("after any faults, on a network that loses beats", () => {
 
 it("a proxy still knows after a reload that another one has stalled", () => {
   const report = { ready: true, routed: true, leaving: false, shares: [], able: [], claims: [] };
-  const peer = { report, heardMs: 9000, isRefused: false, gapMs: 50, slackMs: 0, routedMs: 0, stalledMs: 7000 };
+  const peer = {
+    report,
+    heardMs: 9000,
+    isRefused: false,
+    gapMs: 50,
+    slackMs: 0,
+    routedMs: 0,
+    servingMs: 0,
+    stalledMs: 7000,
+  };
   const snapshot = snapshotOf({ ...newHolderState(9000), peers: new Map([[SECOND, peer]]) });
   expect(restoredState(snapshot, 500).peers.get(SECOND)?.stalledMs).toBe(-1500);
 });
