@@ -44,19 +44,9 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
   const { causes, others } = certificateFindings(view, around);
   const unrouted = view.pools.filter((pool) => !isServedElsewhere(pool, view));
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
-  return [
-    ...vaultAway(view).map(withEvents).map(asOutage),
-    ...refusingWrites(view).map(asOutage),
-    ...failing(view).map(asOutage),
-    ...sealedByCopy(view).map(asOutage),
-    ...causes,
-    ...(reach.get("bad") ?? []),
-    ...unserved({ ...view, pools: unrouted }, around)
-      .map(withEvents)
-      .map(asOutage),
-    // The pool that is being taken over may be the empty one in its place.
-    ...lostFindings(view),
-    ...takingOver(view).map(withEvents),
+  const [lost, moving] = [lostFindings(view), takingOver(view).map(withEvents)];
+  const rest = [
+    ...(moving.length > 0 ? [] : lost),
     ...memberFindings(view),
     ...addressFindings(view, around).map(withEvents),
     ...withoutSuccessor(view, around),
@@ -70,6 +60,21 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...withoutVault(view).map(withEvents),
     ...clusterFindings(view),
     ...differentConfigurations(view),
+  ];
+  return [
+    ...vaultAway(view).map(withEvents).map(asOutage),
+    ...refusingWrites(view).map(asOutage),
+    ...failing(view).map(asOutage),
+    ...sealedByCopy(view).map(asOutage),
+    ...causes,
+    ...(reach.get("bad") ?? []),
+    ...unserved({ ...view, pools: unrouted }, around)
+      .map(withEvents)
+      .map(asOutage),
+    // The pool that is being taken over may be the empty one in its place.
+    ...(moving.length > 0 ? [...lost, ...moving] : []),
+    // The first finding gives the page its colour, and a dead machine causes warnings beside the outage.
+    ...rest.toSorted((one, other) => Number(other.tone === "bad") - Number(one.tone === "bad")),
   ];
 }
 

@@ -143,6 +143,22 @@ describe("the status page begins with", () => {
     expect(finding?.steps[0]?.command).toBe("hotspare vault replace host-b");
   });
 
+  test("an address at which clients reach nothing, before the warnings that the same dead machine causes", () => {
+    const status = statusOf(followed());
+    const members = [A, B, C].map((id) => ({
+      id,
+      state: id === A ? ("silent" as const) : ("votes" as const),
+      problem: null,
+      freeBytes: null,
+    }));
+    const addresses = [
+      { ip: "10.0.0.100/32", on: null, pool: null, holder: null, problem: "the command failed", rival: null },
+    ];
+    const found = findings({ ...status, members, addresses, lostPools: ["old"] });
+    expect(found.map(({ tone }) => tone)).toEqual(["bad", "warn", "warn"]);
+    expect(found[0]?.headline).toBe("No proxy can move the address 10.0.0.100/32.");
+  });
+
   test("the full disk of a member by its name, because the number of votes is right", () => {
     const members = [A, B, C].map((id) => ({
       id,
