@@ -1,14 +1,12 @@
 /** `hotspare pool rebalance`: moves pools one after the other until all hosts serve the same number. */
 import { bindingOrder, type BalancingMove } from "../../../host/core/policy/balance-move.ts";
-import { isHotspareError, type HotspareError } from "../../../shared/errors.ts";
 import { hasLongEntries, homeRulesOf } from "../../../shared/wire/home-order.ts";
 import { excludedNodes } from "../../../shared/formats/revisions/decisions.ts";
 import { poolEntryAt, requireAnswer } from "../cluster/cluster-client.ts";
-import { handOverPool } from "../takeover/hand-over-pool.ts";
-import { causeOf, UNCHANGED, type CommandOperation, type Order } from "../cluster/operation.ts";
+import { UNCHANGED, type CommandOperation, type Order } from "../cluster/operation.ts";
 import { plainTable } from "../terminal/plain-table.ts";
-import { Spinner } from "../terminal/spinner.ts";
 import { poolRows } from "../cluster/pool-row.ts";
+import { makeMoves } from "./rebalance-moves.ts";
 import { planRebalance } from "./rebalance-plan.ts";
 
 export const poolRebalance: CommandOperation = {
@@ -33,31 +31,17 @@ export const poolRebalance: CommandOperation = {
     };
   },
   run: async (order) => {
-    const { client, snapshot, context } = order;
     const { moves, idle } = planned(order);
     if (moves.length === 0) return { text: idle, result: { moves, changed: false } };
-    const done: (BalancingMove & { readonly epoch: number; readonly pauseMs: number })[] = [];
-    const cause = causeOf(order, "rebalance");
-    const spinner = new Spinner(context, "moving pools");
-    let trouble: HotspareError | undefined;
-    try {
-      for (const [at, move] of moves.entries()) {
-        const { pool, from, to } = move;
-        spinner.progress(`pool ${pool} moves from ${from} to ${to}`, at, moves.length);
-        const { answer } = await handOverPool(client, snapshot, { pool, to, cause, dryRun: false });
-        done.push({ ...move, epoch: answer.fence?.epoch ?? 0, pauseMs: Math.round(answer.pauseMs) });
-      }
-    } catch (error) {
-      // The plan no longer matches the cluster. The finished moves are reported all the same.
-      if (!isHotspareError(error)) throw error;
-      trouble = error;
-    } finally {
-      spinner.end();
-    }
+    const { done, outdated, trouble } = await makeMoves(order, moves);
     const rows = done.map(({ pool, from, to, epoch, pauseMs }) => [pool, from, to, epoch, `${pauseMs} ms`]);
+    const again =
+      outdated.length === 0
+        ? []
+        : [`Another host has taken ${outdated.join(", ")} over meanwhile. Run the command again for even shares.`];
     return {
-      text: `Moved ${done.map(({ pool, to }) => `${pool} to ${to}`).join(", ") || "no pool"}`,
-      output: plainTable(["pool", "from", "to", "epoch", "writes waited"], rows),
+      text: [`Moved ${done.map(({ pool, to }) => `${pool} to ${to}`).join(", ") || "no pool"}`, ...again].join(". "),
+      output: [plainTable(["pool", "from", "to", "epoch", "writes waited"], rows), ...again].join("\n\n"),
       result: { moves: done, changed: done.length > 0 },
       ...(trouble && { trouble }),
     };

@@ -157,6 +157,34 @@ test("pool rebalance reports its moves and the error when a later move is refuse
   expect(JSON.parse(err)).toMatchObject({ error: { code: "HS_HANDOVER_REFUSED" } });
 });
 
+test("pool rebalance goes on after a standby that lags for a moment, and then tries that move again", async () => {
+  const asked: (string | null)[] = [];
+  nodes.refuses = ({ to }) => asked.push(to) === 1;
+  const { code, out } = await pool("rebalance", "--json");
+  expect([code, asked]).toEqual([0, ["host-b", "host-c", "host-b"]]);
+  expect(JSON.parse(out)).toMatchObject({ moves: [{ to: "host-c" }, { to: "host-b" }] });
+});
+
+test("pool rebalance leaves a pool alone that has failed over since the plan was made", async () => {
+  const { moves } = JSON.parse((await pool("rebalance", "--dry-run", "--json")).out) as { moves: { pool: string }[] };
+  const [first = "", second = ""] = moves.map((move) => move.pool);
+  nodes.handedOver = () => serve({ orders: "host-a", search: "host-a", users: "host-a", [second]: "host-b" });
+  const { code, out } = await pool("rebalance");
+  expect([code, nodes.toldOf("handover").map(({ body }) => body.pool)]).toEqual([0, [first]]);
+  expect(out).toContain(`Another host has taken ${second} over meanwhile`);
+});
+
+test("pool rebalance risks no further pool after a move that left its pool without a primary", async () => {
+  let asked = 0;
+  nodes.refuses = ({ pool: released }) => {
+    asked += 1;
+    serve(Object.fromEntries(POOLS.filter((id) => id !== released).map((id) => [id, "host-a"])));
+    return true;
+  };
+  const { err } = await pool("rebalance");
+  expect([asked, err]).toEqual([1, expect.stringContaining("HS_HANDOVER_REFUSED")]);
+});
+
 test.each([["list"], ["rebalance"], ["rebalance", "--dry-run"]])(
   "pool %s fails if no host answers",
   async (...args) => {
