@@ -98,7 +98,7 @@ class TlsWatch {
   #concerns: readonly string[] = [];
   /** Until when the status says that another CA has signed the certificate, by the monotonic clock. */
   #otherCaUntilMs = 0;
-  /** The files for clients as they were before the last changes. So a mistake that is undone leaves no warning. */
+  /** The files for clients as they were before the last changes that dropped names. So a mistake that is undone leaves no warning. */
   #former: { readonly material: TlsMaterial; readonly sinceMs: number } | null = null;
   #expiry: Cancel | null = null;
 
@@ -135,7 +135,8 @@ class TlsWatch {
     // The other nodes probably have the same `ca` as this one until now.
     const isOtherCa = signerConcerns({ ...found, ca: identity.material.ca }).length > 0;
     this.#otherCaUntilMs = isOtherCa ? clock.monotonicMs() + CHANGE_MS : 0;
-    if (found.section === "public")
+    // A renewal that drops no further name must not prolong the warning.
+    if (found.section === "public" && droppedNames(identity.material, found).length > 0)
       this.#former = { material: this.#recent ?? identity.material, sinceMs: clock.monotonicMs() };
     identity.replace(found);
     log.info({ event: "tls-reloaded", section: found.section }, "the node applied new certificate files");

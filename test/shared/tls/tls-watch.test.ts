@@ -165,3 +165,20 @@ test("a proxy warns of names that its new certificate for clients lacks, until t
   await until(() => subject() === "CN=right");
   expect(identity.concerns).toEqual([]);
 });
+
+test("the warning of dropped names ends after an hour, although the certificate is renewed in between", async () => {
+  let aheadMs = 0;
+  const clock = { ...quickClock, monotonicMs: () => quickClock.monotonicMs() + aheadMs };
+  await stop();
+  copy(ours.issue("both", { names: "DNS:shop.test,DNS:old.test" }));
+  identity = new TlsIdentity(await readTlsMaterial("public", used));
+  stop = watchTls({ identity, files: used, clock, log });
+  const warnings: number[] = [];
+  for (const name of ["one", "two", "three"]) {
+    copy(ours.issue(name, { names: "DNS:shop.test" }));
+    await until(() => subject() === `CN=${name}`);
+    warnings.push(identity.concerns.length);
+    aheadMs += 40 * 60_000;
+  }
+  expect(warnings).toEqual([1, 1, 0]);
+});
