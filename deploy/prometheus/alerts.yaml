@@ -246,6 +246,13 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.instance }} has expired"
           runbook: docs/monitoring.md#certificate-expired
+      - alert: HotspareCertificateNotYetValid
+        expr: hotspare_certificate_start_timestamp_seconds > time()
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} is not valid yet"
+          runbook: docs/monitoring.md#certificate-not-yet-valid
       - alert: HotspareRequestsParked
         expr: hotspare_proxy_parked_requests > 0
         for: 30s

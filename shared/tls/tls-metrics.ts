@@ -1,4 +1,4 @@
-/** Prometheus metrics of the expiry of a node's certificates. Computed on request, so that a replaced certificate counts at once. */
+/** Prometheus metrics of the validity of a node's certificates. Computed on request, so that a replaced certificate counts at once. */
 import type { X509Certificate } from "node:crypto";
 import { Gauge, Registry } from "prom-client";
 import type { TlsSection } from "../config/settings/tls-settings.ts";
@@ -6,10 +6,15 @@ import { renewalTimeMs } from "./renewal-time.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
 import { certificatesIn } from "./tls-material.ts";
 
-/** Uses the certificate whose time comes first. */
+/** Of a chain, each metric has the certificate that makes it valid for the shortest time. */
 export function tlsMetrics(identities: ReadonlyMap<TlsSection, TlsIdentity>): Registry {
   const register = new Registry();
-  const addTime = (name: string, help: string, timeMs: (certificate: X509Certificate) => number): void => {
+  const addTime = (
+    name: string,
+    help: string,
+    timeMs: (certificate: X509Certificate) => number,
+    choose = Math.min,
+  ): void => {
     const times: Gauge<"section"> = new Gauge({
       name,
       help,
@@ -18,7 +23,7 @@ export function tlsMetrics(identities: ReadonlyMap<TlsSection, TlsIdentity>): Re
       collect: () => {
         for (const [section, { certificates }] of identities) {
           const all = certificates.flatMap(certificatesIn);
-          if (all.length > 0) times.set({ section }, Math.min(...all.map(timeMs)) / 1000);
+          if (all.length > 0) times.set({ section }, choose(...all.map(timeMs)) / 1000);
         }
       },
     });
@@ -32,6 +37,12 @@ export function tlsMetrics(identities: ReadonlyMap<TlsSection, TlsIdentity>): Re
     "hotspare_certificate_renewal_timestamp_seconds",
     "From when this node warns that its certificate has not been renewed, in seconds since 1970",
     renewalTimeMs,
+  );
+  addTime(
+    "hotspare_certificate_start_timestamp_seconds",
+    "From when the certificate that this node shows is valid, in seconds since 1970",
+    ({ validFromDate }) => validFromDate.getTime(),
+    Math.max,
   );
   return register;
 }

@@ -549,6 +549,27 @@ tests:
               { instance: "a", job: "hotspare-proxies", cluster: "shop", section: "public", severity: "critical" }
             exp_annotations:
               { summary: "A certificate of a has expired", runbook: "docs/monitoring.md#certificate-expired" }
+  - name: a certificate was issued by a machine whose clock is ahead
+    interval: 1m
+    input_series:
+      - {
+          series: 'hotspare_certificate_start_timestamp_seconds{instance="a", job="hotspare-proxies", cluster="shop", section="public"}',
+          values: "600x20",
+        }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: HotspareCertificateNotYetValid
+        exp_alerts:
+          - exp_labels:
+              { instance: "a", job: "hotspare-proxies", cluster: "shop", section: "public", severity: "critical" }
+            exp_annotations:
+              {
+                summary: "A certificate of a is not valid yet",
+                runbook: "docs/monitoring.md#certificate-not-yet-valid",
+              }
+      - eval_time: 11m
+        alertname: HotspareCertificateNotYetValid
+        exp_alerts: []
   - name: a certificate of a year
     interval: 1m
     input_series:
