@@ -1,70 +1,19 @@
-/** A real process, because the tests' own one reports each unhandled error. */
-import { spawn, type ChildProcess } from "node:child_process";
+/** What clients get, and what the host survives, after a forgotten `await` or a similar slip. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { request, type IncomingMessage } from "node:http";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
-import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { summarizeLine } from "../../../../deploy/cli/events/log-summary.ts";
-import { MAIN } from "../../../program.ts";
 import { until } from "../../../until.ts";
-import { temporaryFolder } from "../../../shared/config/example-config.ts";
+import { APP, CarelessHost, placeOf, type Line } from "./careless-host.ts";
 
-interface Line {
-  readonly route?: string;
-  readonly msg: string;
-  readonly place?: string;
-  readonly reason?: string;
-  readonly path?: string;
-  readonly address?: string;
-  readonly err?: { readonly message: string };
-}
-
-const APP = join(import.meta.dirname, "careless-app.ts");
 const MISSING = "an await is missing: a call of the pool failed, and nobody handled that";
-const data = temporaryFolder();
-const logged: Line[] = [];
-const errors: string[] = [];
-let host: ChildProcess;
-let address = "";
-
-async function start(): Promise<void> {
-  // The last host has the lock of the folder until it has ended.
-  if (address !== "" && host.exitCode === null) await once(host, "exit");
-  const args = [MAIN, "host", "--standalone", "--app", APP, "--data", data, "--listen", "127.0.0.1:0"];
-  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
-  host = child;
-  createInterface({ input: child.stdout }).on("line", (line) => logged.push(JSON.parse(line) as Line));
-  createInterface({ input: child.stderr }).on("line", (line) => errors.push(line));
-  await until(() => logged.some((line) => line.address !== undefined));
-  address = `http://${logged.find((line) => line.address !== undefined)?.address}`;
-}
-
-beforeAll(async () => {
-  await start();
-  expect(await post("/first")).toBe("200");
-});
-beforeEach(() => void logged.splice(0));
-afterAll(() => void host.kill("SIGKILL"));
-
-/** Returns the status; `broken`: the answer has no end. */
-async function post(path: string): Promise<string> {
-  const answer = await fetch(`${address}${path}`, { method: "POST" });
-  const text = await answer.text().catch(() => null);
-  return text === null ? "broken" : String(answer.status);
-}
+const careless = new CarelessHost();
+const { logged, errors, post, start } = careless;
 
 const names = async (): Promise<readonly string[]> =>
-  ((await (await fetch(address)).json()) as { name: string }[]).map(({ name }) => name);
+  ((await (await fetch(careless.address)).json()) as { name: string }[]).map(({ name }) => name);
 const missing = (): readonly Line[] => logged.filter(({ msg }) => msg === MISSING);
-
-/** Returns the line of the application in which the text stands after the route. */
-function placeOf(path: string, text: string): string {
-  const lines = readFileSync(APP, "utf8").split("\n");
-  const route = lines.findIndex((line) => line.includes(`"${path}"`));
-  return `${APP}:${lines.findIndex((line, at) => at >= route && line.includes(text)) + 1}:`;
-}
 
 it("an answer waits for a write without `await`, and the log names the line", async () => {
   expect(await post("/good")).toBe("200");
@@ -74,88 +23,8 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
-it.each([
-  ["/promised-list", "response.items[0] is a promise"],
-  ["/promised-field", "response.user is a promise"],
-])("the log names the promise in the response of %s, and no object that is empty", async (path, reason) => {
-  expect([await post("/empty-object"), await post(path)]).toEqual(["200", "200"]);
-  await until(() => logged.length > 0);
-  expect(logged).toHaveLength(1);
-  expect(logged[0]?.reason).toContain(reason);
-  expect(logged[0]?.place).toContain(placeOf(path, path));
-});
-
-it.each([
-  ["/whole-result", "`changes` is in its `value`", "result.changes"],
-  ["/field-of-result", "`id` is in its `value`", "{ id }"],
-  ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
-  ["/query-by-run", "run() returns no rows", "pool.read"],
-  ["/uncalled-query", "as in all()", "pool.read"],
-  ["/unreturned-id", "Write `return`", "pool.write"],
-  ["/id-of-upsert", "that of another row", "lastInsertRowid"],
-  ["/id-of-nothing", "that of another row", "lastInsertRowid"],
-  ["/promise-tested", "mayEnter(…) returns a promise", "mayEnter"],
-  ["/unread-insert", "Call .run() on it", "pool.write"],
-  ["/unreturned-rows", "Write `return`", "pool.read"],
-  ["/unfound", "missing before findBook(…)", "findBook"],
-  ["/tested-result", "also if the row is missing", "if (!row)"],
-  ["/promise-in-text", "[object Promise]", "pool.write"],
-  ["/promise-in-sql", "[object Promise]", "pool.write"],
-  ["/written-map", "JSON shows a Map as {}", "pool.write"],
-  ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
-])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
-  expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);
-  await until(() => logged.length > 0);
-  expect(logged).toHaveLength(1);
-  expect(logged[0]?.reason).toContain(reason);
-  expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
-});
-
-it("Node.js reports no leak of listeners for a correct pipeline into the response", async () => {
-  expect([await post("/pipeline"), await post("/right-results")]).toEqual(["200", "200"]);
-  expect(errors.filter((line) => line.includes("MaxListeners"))).toEqual([]);
-});
-
-it("the log names each route that calls a shared helper without `await`, once", async () => {
-  for (const path of ["/first-guest", "/first-guest", "/second-guest"]) expect(await post(path)).toBe("200");
-  await until(() => logged.length >= 2);
-  expect(logged).toMatchObject([{ path: "/first-guest" }, { path: "/second-guest" }]);
-});
-
-it("the log names a write that the listener of a WebSocket does not await, and no call that it awaits", async () => {
-  const socket = new WebSocket(`${address}/hasty-chat`);
-  await once(socket, "open");
-  socket.send("note");
-  await until(() => logged.length > 0);
-  socket.close();
-  expect(logged).toHaveLength(1);
-  expect(logged[0]?.place).toContain(placeOf("/hasty-chat", "pool.write"));
-  expect(summarizeLine(JSON.stringify(logged[0]), "host-a")?.text).toMatch(/^WebSocket \/hasty-chat: /);
-});
-
-it.each(["end", "write"])(
-  "a wrong value for %s in a timer fails its request, and is blamed on its line",
-  async (how) => {
-    expect(await post(`/object-in-a-timer/${how}`)).toBe("500");
-    await until(() => logged.length > 0);
-    const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
-    const place = placeOf("/object-in-a-timer/:how", "setTimeout");
-    expect(shown).toContain(`POST /object-in-a-timer/${how}: a callback failed at ${place}`);
-  },
-);
-
-it("the terminal asks for `return reply` with the line of the route, and not after an error", async () => {
-  await post("/half-table").catch(() => undefined);
-  await post("/late-page");
-  await until(() => logged.some(({ msg }) => msg.includes("/late-page")));
-  const hints = logged.filter(({ msg }) => msg.includes("return reply"));
-  expect(hints.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text)).toEqual([
-    expect.stringContaining(placeOf("/late-page", "reply")),
-  ]);
-});
-
 it("a slip in the heartbeat of a WebSocket ends no host", async () => {
-  const socket = new WebSocket(`${address}/beating-chat`);
+  const socket = new WebSocket(`${careless.address}/beating-chat`);
   await until(() => logged.length >= 3);
   socket.close();
   await once(socket, "close");
@@ -167,7 +36,7 @@ it("a slip in the heartbeat of a WebSocket ends no host", async () => {
 });
 
 it("the terminal names path and line of an SQL error in the handler of a WebSocket", async () => {
-  await once(new WebSocket(`${address}/mistyped-chat`), "close");
+  await once(new WebSocket(`${careless.address}/mistyped-chat`), "close");
   await until(() => logged.length > 0);
   const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
   expect(shown).toMatch(/^GET \/mistyped-chat failed at .*: no such table: tols$/);
@@ -176,7 +45,7 @@ it("the terminal names path and line of an SQL error in the handler of a WebSock
 
 it("the log has the error for which an error handler sends nothing", async () => {
   const client = new AbortController();
-  fetch(`${address}/silent/error`, { method: "POST", signal: client.signal }).catch(() => undefined);
+  fetch(`${careless.address}/silent/error`, { method: "POST", signal: client.signal }).catch(() => undefined);
   await until(() => logged.length >= 2);
   client.abort();
   expect(logged).toMatchObject([
@@ -188,7 +57,7 @@ it("the log has the error for which an error handler sends nothing", async () =>
 it("the log names a hook without `done` and a handler without a response, but none that awaits something", async () => {
   const client = new AbortController();
   for (const name of ["on-purpose", "stream", "hook", "handler", "code", "async-code"])
-    fetch(`${address}/silent/${name}`, { method: "POST", signal: client.signal }).catch(() => undefined);
+    fetch(`${careless.address}/silent/${name}`, { method: "POST", signal: client.signal }).catch(() => undefined);
   await until(() => logged.length >= 4);
   client.abort();
   expect(Object.fromEntries(logged.map(({ path, reason }) => [path, reason]))).toEqual({
@@ -201,13 +70,13 @@ it("the log names a hook without `done` and a handler without a response, but no
 });
 
 it("the error for a write without `await` has neither the cookie nor the redirect of the success", async () => {
-  const { status, headers } = await fetch(`${address}/sign-up`, { method: "POST" });
+  const { status, headers } = await fetch(`${careless.address}/sign-up`, { method: "POST" });
   expect([status, headers.get("set-cookie"), headers.get("location")]).toEqual([500, null, null]);
   await until(() => missing().length > 0);
 });
 
 it("an own error handler inherits the headers of hooks, but not status and headers of the success", async () => {
-  const { status, headers } = await fetch(`${address}/token`, { method: "POST" });
+  const { status, headers } = await fetch(`${careless.address}/token`, { method: "POST" });
   expect([status, headers.get("x-token"), headers.get("access-control-allow-origin")]).toEqual([500, null, "*"]);
   await until(() => missing().length > 0);
 });
@@ -217,7 +86,10 @@ it.each([
   ["an error handler can redirect", "/back-to-form", 302],
   ["a second answer of the handler is no success", "/overtaking", 500],
 ])("a write without `await` fails, and %s", async (_, path, status) => {
-  expect(await fetch(`${address}${path}`, { method: "POST", redirect: "manual" })).toHaveProperty("status", status);
+  expect(await fetch(`${careless.address}${path}`, { method: "POST", redirect: "manual" })).toHaveProperty(
+    "status",
+    status,
+  );
   await until(() => missing().length > 0);
 });
 
@@ -231,7 +103,7 @@ it.each(["header", "type", "object", "status"])(
 );
 
 it.each(["end", "write"])("a call of %s after the end of an answer is logged, and ends no host", async (how) => {
-  expect(await (await fetch(`${address}/after-end/${how}`, { method: "POST" })).text()).toBe("a");
+  expect(await (await fetch(`${careless.address}/after-end/${how}`, { method: "POST" })).text()).toBe("a");
   expect(await names()).toContain("taken");
   await until(() => logged.some(({ err, place }) => err?.message === "write after end" && place?.includes(APP)));
 });
@@ -286,7 +158,7 @@ it("a write does not begin after a success that lacks its `return`", async () =>
 
 it("the function of a write sees the async context of its own request", async () => {
   const paths = Array.from({ length: 50 }, (_, user) => `/as/${user}`);
-  const seen = paths.map(async (path) => await (await fetch(`${address}${path}`, { method: "POST" })).text());
+  const seen = paths.map(async (path) => await (await fetch(`${careless.address}${path}`, { method: "POST" })).text());
   expect(await Promise.all(seen)).toEqual(paths);
 });
 
@@ -306,7 +178,7 @@ it("a refused write is blamed on its own line, whoever has begun its batch", asy
 });
 
 it("a listener of the pool sees the async context in which it was added", async () => {
-  expect(await (await fetch(`${address}/listening`, { method: "POST" })).text()).toBe("listener");
+  expect(await (await fetch(`${careless.address}/listening`, { method: "POST" })).text()).toBe("listener");
 });
 
 it("an async loop that fails undoes its write, whatever the database is called", async () => {
@@ -332,7 +204,7 @@ it("the log names a write that prepares a statement and never runs it", async ()
 });
 
 it("a held answer takes no bytes after its end", async () => {
-  expect(await (await fetch(`${address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
+  expect(await (await fetch(`${careless.address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
 });
 
 it.each(["head", "body"])("an answer that is complete with its %s waits for a write without `await`", async (form) => {
@@ -350,7 +222,7 @@ it("the log asks for an `await` if an answer ends with a promise", async () => {
 it.each(["/chat", "/async-chat"])(
   "the host survives a listener that throws at %s, and names its line",
   async (path) => {
-    const socket = new WebSocket(`${address}${path}`);
+    const socket = new WebSocket(`${careless.address}${path}`);
     await once(socket, "open");
     for (const message of ["no JSON", "7"]) socket.send(message);
     expect(await once(socket, "message")).toMatchObject([{ data: "7" }]);
@@ -368,7 +240,7 @@ it("the log names the missing `await` if the handler fails because it takes the 
 });
 
 it("a client gets the whole stream of a handler that sends it without `return`", async () => {
-  expect(await (await fetch(`${address}/unreturned`)).text()).toBe(readFileSync(APP, "utf8"));
+  expect(await (await fetch(`${careless.address}/unreturned`)).text()).toBe(readFileSync(APP, "utf8"));
 });
 
 it("the log names the missing `await` if the handler refuses the request because of it", async () => {
@@ -440,7 +312,7 @@ it.each(["/bad", "/key", "/text", "/raw", "/then"])(
 it.each(["/sent", "/sent-twice", "/sent-inside", "/sent-raw"])(
   "the first answer stands if an async handler ends while that waits for a call: %s",
   async (path) => {
-    const answer = await fetch(`${address}${path}`, { method: "POST" });
+    const answer = await fetch(`${careless.address}${path}`, { method: "POST" });
     expect([answer.status, await answer.text()]).toEqual([201, "first"]);
     expect(await names()).toContain(path === "/sent-inside" ? "taken" : path.slice(1));
   },
@@ -449,21 +321,21 @@ it.each(["/sent", "/sent-twice", "/sent-inside", "/sent-raw"])(
 it.each(["/sent-bad", "/sent-then-bad", "/sent-then-text", "/sent-returned"])(
   "an error takes the place of an answer that waits for a call, and the host goes on: %s",
   async (path) => {
-    const answer = await fetch(`${address}${path}`, { method: "POST" });
+    const answer = await fetch(`${careless.address}${path}`, { method: "POST" });
     expect([answer.status, await answer.text()]).toEqual([500, expect.not.stringContaining("first")]);
     expect(await names()).toContain("taken");
   },
 );
 
 it.each(["/refused", "/refused-raw"])("a hook whose refusal waits for a call stops the handler: %s", async (path) => {
-  const answer = await fetch(`${address}${path}`, { method: "POST" });
+  const answer = await fetch(`${careless.address}${path}`, { method: "POST" });
   expect([answer.status, await answer.text()]).toEqual([401, "log in"]);
   expect(await names()).toContain(`audit ${path}`);
   expect(await names()).not.toContain("secret");
 });
 
 it("a write waits for the end of a body that the application is reading", async () => {
-  const sent = request(`${address}/form`, {
+  const sent = request(`${careless.address}/form`, {
     method: "POST",
     headers: { "content-type": "x/form", "idempotency-key": "k" },
   });
@@ -475,27 +347,29 @@ it("a write waits for the end of a body that the application is reading", async 
 });
 
 it("bytes are stored as they are, and a stream that a parser has read is not stored as an empty file", async () => {
-  expect(await (await fetch(`${address}/bytes`, { method: "POST" })).text()).toBe("5");
-  const answer = await fetch(`${address}/parsed`, { method: "POST", body: "hello" });
+  expect(await (await fetch(`${careless.address}/bytes`, { method: "POST" })).text()).toBe("5");
+  const answer = await fetch(`${careless.address}/parsed`, { method: "POST", body: "hello" });
   expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining("was read before")]);
 });
 
 it("a stream of texts is stored, and one that a parser is still reading is not", async () => {
-  expect(await (await fetch(`${address}/lines`, { method: "POST" })).text()).toBe("8");
-  expect(await (await fetch(`${address}/piped`, { method: "POST" })).text()).toContain("For a form pass `part.file`");
+  expect(await (await fetch(`${careless.address}/lines`, { method: "POST" })).text()).toBe("8");
+  expect(await (await fetch(`${careless.address}/piped`, { method: "POST" })).text()).toContain(
+    "For a form pass `part.file`",
+  );
 });
 
 it("a file that a parser of forms has cut off is not stored", async () => {
-  const answer = await fetch(`${address}/cut-off`, { method: "POST" });
+  const answer = await fetch(`${careless.address}/cut-off`, { method: "POST" });
   expect([answer.status, await answer.text()]).toEqual([413, expect.stringContaining("limit is 5 bytes")]);
 });
 
 it("an application may answer unknown routes itself", async () => {
-  expect(await (await fetch(`${address}/nowhere`)).text()).toBe("my own page");
+  expect(await (await fetch(`${careless.address}/nowhere`)).text()).toBe("my own page");
 });
 
 it("wrong values for files are named", async () => {
-  expect(await (await fetch(`${address}/wrong-files`, { method: "POST" })).json()).toEqual([
+  expect(await (await fetch(`${careless.address}/wrong-files`, { method: "POST" })).json()).toEqual([
     expect.stringContaining("a file must be a stream"),
     expect.stringContaining("file path of a file must be a text"),
     expect.stringContaining("what pool.files.store has returned"),
@@ -538,7 +412,7 @@ it("the log names a write that a hook makes with a request after its answer", as
 });
 
 it("an unknown event and a missing first argument are named", async () => {
-  expect(await (await fetch(`${address}/wrong-calls`, { method: "POST" })).json()).toEqual([
+  expect(await (await fetch(`${careless.address}/wrong-calls`, { method: "POST" })).json()).toEqual([
     expect.stringMatching(/pool.on knows .*primary.*, and no "leader"/),
     expect.stringContaining("the first argument must be"),
   ]);
@@ -562,7 +436,7 @@ it.each([
   ["/exec", "exec(", "too few values"],
   ["/new-job", "newJob(", "was not added"],
 ])("the log names the line of a mistake that does not make the request fail: %s", async (path, call, what) => {
-  const answer = await fetch(`${address}${path}`);
+  const answer = await fetch(`${careless.address}${path}`);
   expect(answer.status).toBe(200);
   await until(() => logged.some(({ place }) => place !== undefined));
   expect(logged).toHaveLength(1);
@@ -571,7 +445,7 @@ it.each([
 });
 
 it("a missing value of a statement is NULL, as in `node:sqlite`, and the log names the line once", async () => {
-  const answer = await fetch(`${address}/few-values`, { method: "POST" });
+  const answer = await fetch(`${careless.address}/few-values`, { method: "POST" });
   expect(await answer.json()).toEqual({ id: expect.any(Number) });
   await post("/few-values");
   await until(() => logged.length > 0);
@@ -581,8 +455,8 @@ it("a missing value of a statement is NULL, as in `node:sqlite`, and the log nam
 });
 
 it("the log says nothing of reads that are awaited, in whatever way", async () => {
-  expect(await (await fetch(`${address}/awaited`)).json()).toEqual({ sum: 10, last: 5 });
-  expect(await (await fetch(`${address}/returned`)).json()).toEqual({ n: 4 });
+  expect(await (await fetch(`${careless.address}/awaited`)).json()).toEqual({ sum: 10, last: 5 });
+  expect(await (await fetch(`${careless.address}/returned`)).json()).toEqual({ n: 4 });
   expect(logged).toEqual([]);
 });
 
@@ -598,7 +472,7 @@ it.each([
   ["GET", "/half-range", "pool.files.read", "needs a range as { start, end }"],
   ["GET", "/file", "pool.files.read", "pool.files.read got a promise. Is an `await` missing?"],
 ])("the log names the line of a mistake in %s %s, and what to do", async (method, path, call, advice) => {
-  const answer = await fetch(`${address}${path}`, { method });
+  const answer = await fetch(`${careless.address}${path}`, { method });
   expect(answer.status).toBe(500);
   await until(() => logged.some(({ msg }) => msg === "a request failed"));
   const failed = logged.find(({ msg }) => msg === "a request failed");
@@ -607,13 +481,13 @@ it.each([
 });
 
 it("the log says nothing of an answer from inside an awaited write, nor of the id that it has inserted", async () => {
-  const answer = await fetch(`${address}/conflict`, { method: "POST" });
+  const answer = await fetch(`${careless.address}/conflict`, { method: "POST" });
   expect([answer.status, await answer.json(), logged]).toEqual([409, { isKnown: 1 }, []]);
 });
 
 it("a request that offers h2c is no WebSocket, and writes after its handler has taken the reply over", async () => {
   const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-    request(`${address}/hijacked`, { method: "POST", headers: { upgrade: "h2c" } }, resolve)
+    request(`${careless.address}/hijacked`, { method: "POST", headers: { upgrade: "h2c" } }, resolve)
       .on("error", reject)
       .end();
   });
@@ -621,26 +495,28 @@ it("a request that offers h2c is no WebSocket, and writes after its handler has 
 });
 
 it("a handler returns a list of files as it is, also the first page", async () => {
-  expect(await (await fetch(`${address}/listed`, { method: "POST" })).json()).toMatchObject([{ path: "a" }]);
+  expect(await (await fetch(`${careless.address}/listed`, { method: "POST" })).json()).toMatchObject([{ path: "a" }]);
 });
 
 it("the query of a request serves as named values", async () => {
-  expect(await (await fetch(`${address}/named?name=ann`)).json()).toEqual({ name: "ann" });
+  expect(await (await fetch(`${careless.address}/named?name=ann`)).json()).toEqual({ name: "ann" });
 });
 
 it("a handler sends a file by returning what pool.files.read gives", async () => {
-  expect(await (await fetch(`${address}/download`, { method: "POST" })).text()).toBe("bytes");
+  expect(await (await fetch(`${careless.address}/download`, { method: "POST" })).text()).toBe("bytes");
 });
 
 it("the log names a stored file that no write puts, and no other", async () => {
   for (const path of ["/download", "/bytes"]) await post(path);
-  expect(await (await fetch(`${address}/unnamed`, { method: "POST" })).text()).toContain("called pool.files.put");
+  expect(await (await fetch(`${careless.address}/unnamed`, { method: "POST" })).text()).toContain(
+    "called pool.files.put",
+  );
   await until(() => logged.some(({ path }) => path === "/unnamed"));
   expect(logged.map(({ place }) => place)).toEqual([expect.stringContaining(placeOf("/unnamed", "files.store"))]);
 });
 
 it("the log says where a bigint in a response comes from", async () => {
-  expect((await fetch(`${address}/large`)).status).toBe(500);
+  expect((await fetch(`${careless.address}/large`)).status).toBe(500);
   await until(() => logged.some(({ msg }) => msg === "a request failed"));
   expect(logged[0]?.err?.message).toContain("SQLite returns one for an integer beyond 2^53");
   // No line of the application is on the stack.
@@ -683,7 +559,7 @@ it.each(["/late", "/timer", "/event", "/slow-file"])(
     await until(() => missing().length > 0);
     expect(missing()[0]?.place).toContain(APP);
     expect(await names()).not.toContain("late");
-    expect(host.exitCode).toBeNull();
+    expect(careless.host.exitCode).toBeNull();
   },
 );
 
@@ -729,7 +605,7 @@ it("a helper without `await` that throws after its write fails the request, and 
   expect([await post("/sold-out"), await post("/own-text")]).toEqual(["500", "500"]);
   await until(() => missing().length === 2);
   expect(missing()[0]?.place).toContain(placeOf("/sold-out", "sold out"));
-  expect(host.exitCode).toBeNull();
+  expect(careless.host.exitCode).toBeNull();
 });
 
 it.each([
@@ -785,7 +661,7 @@ it.each([
 });
 
 it("a piped stream that fails after its client has left ends no host", async () => {
-  await (await fetch(`${address}/piped-to-nobody`)).body?.cancel();
+  await (await fetch(`${careless.address}/piped-to-nobody`)).body?.cancel();
   await until(() => logged.some(({ err }) => err?.message === "the source broke later"));
   expect(await names()).toContain("taken");
 });
@@ -803,7 +679,7 @@ it("a handler cannot write after its answer while a hook delays that, but the ho
 });
 
 it("a hook sees one answer of a handler that does not return its reply", async () => {
-  const answer = await fetch(`${address}/twice-behind-hook`, { method: "POST" });
+  const answer = await fetch(`${careless.address}/twice-behind-hook`, { method: "POST" });
   expect([answer.status, await answer.text()]).toEqual([201, "made"]);
 });
 
@@ -835,12 +711,12 @@ it("a task that onReady has begun ends no host", async () => {
 });
 
 it("a refusal without `return` gets neither cookie nor status of the success after it", async () => {
-  const { status, headers } = await fetch(`${address}/taken-name`, { method: "POST" });
+  const { status, headers } = await fetch(`${careless.address}/taken-name`, { method: "POST" });
   expect([status, headers.get("set-cookie")]).toEqual([409, null]);
 });
 
 it("a link that is refused without `return` logs nobody in", async () => {
-  const { headers } = await fetch(`${address}/wrong-link`, { redirect: "manual" });
+  const { headers } = await fetch(`${careless.address}/wrong-link`, { redirect: "manual" });
   expect([headers.get("location"), headers.get("set-cookie")]).toEqual(["/login", null]);
 });
 
@@ -859,8 +735,8 @@ it("a wrong body that a `then` checks ends no host", async () => {
 
 it("any other unhandled error ends the process, as in Node.js", async () => {
   await post("/full-disk").catch(() => undefined);
-  if (host.exitCode === null) await once(host, "exit");
-  expect(host.exitCode).toBe(70);
+  if (careless.host.exitCode === null) await once(careless.host, "exit");
+  expect(careless.host.exitCode).toBe(70);
   expect(errors.join("\n")).toContain("(HS_APP_CRASHED)");
 });
 
@@ -876,8 +752,8 @@ it("an error that a timer throws on purpose ends the process", async () => {
   await start();
   await post("/gives-up").catch(() => undefined);
   await until(() => errors.some((line) => line.includes("begun by POST /gives-up")));
-  await until(() => host.exitCode !== null);
-  expect(host.exitCode).toBe(70);
+  await until(() => careless.host.exitCode !== null);
+  expect(careless.host.exitCode).toBe(70);
 });
 
 it.each(["/full-disk", "/lost-stream"])(

@@ -1,0 +1,89 @@
+/** The log and the terminal name the line of a slip. */
+import { once } from "node:events";
+import { expect, it } from "vitest";
+import { summarizeLine } from "../../../../deploy/cli/events/log-summary.ts";
+import { until } from "../../../until.ts";
+import { CarelessHost, placeOf } from "./careless-host.ts";
+
+const careless = new CarelessHost();
+const { logged, errors, post } = careless;
+
+it.each([
+  ["/promised-list", "response.items[0] is a promise"],
+  ["/promised-field", "response.user is a promise"],
+])("the log names the promise in the response of %s, and no object that is empty", async (path, reason) => {
+  expect([await post("/empty-object"), await post(path)]).toEqual(["200", "200"]);
+  await until(() => logged.length > 0);
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.reason).toContain(reason);
+  expect(logged[0]?.place).toContain(placeOf(path, path));
+});
+
+it.each([
+  ["/whole-result", "`changes` is in its `value`", "result.changes"],
+  ["/field-of-result", "`id` is in its `value`", "{ id }"],
+  ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
+  ["/query-by-run", "run() returns no rows", "pool.read"],
+  ["/uncalled-query", "as in all()", "pool.read"],
+  ["/unreturned-id", "Write `return`", "pool.write"],
+  ["/id-of-upsert", "that of another row", "lastInsertRowid"],
+  ["/id-of-nothing", "that of another row", "lastInsertRowid"],
+  ["/promise-tested", "mayEnter(…) returns a promise", "mayEnter"],
+  ["/unread-insert", "Call .run() on it", "pool.write"],
+  ["/unreturned-rows", "Write `return`", "pool.read"],
+  ["/unfound", "missing before findBook(…)", "findBook"],
+  ["/tested-result", "also if the row is missing", "if (!row)"],
+  ["/promise-in-text", "[object Promise]", "pool.write"],
+  ["/promise-in-sql", "[object Promise]", "pool.write"],
+  ["/written-map", "JSON shows a Map as {}", "pool.write"],
+  ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
+])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
+  expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);
+  await until(() => logged.length > 0);
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.reason).toContain(reason);
+  expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
+});
+
+it("Node.js reports no leak of listeners for a correct pipeline into the response", async () => {
+  expect([await post("/pipeline"), await post("/right-results")]).toEqual(["200", "200"]);
+  expect(errors.filter((line) => line.includes("MaxListeners"))).toEqual([]);
+});
+
+it("the log names each route that calls a shared helper without `await`, once", async () => {
+  for (const path of ["/first-guest", "/first-guest", "/second-guest"]) expect(await post(path)).toBe("200");
+  await until(() => logged.length >= 2);
+  expect(logged).toMatchObject([{ path: "/first-guest" }, { path: "/second-guest" }]);
+});
+
+it("the log names a write that the listener of a WebSocket does not await, and no call that it awaits", async () => {
+  const socket = new WebSocket(`${careless.address}/hasty-chat`);
+  await once(socket, "open");
+  socket.send("note");
+  await until(() => logged.length > 0);
+  socket.close();
+  expect(logged).toHaveLength(1);
+  expect(logged[0]?.place).toContain(placeOf("/hasty-chat", "pool.write"));
+  expect(summarizeLine(JSON.stringify(logged[0]), "host-a")?.text).toMatch(/^WebSocket \/hasty-chat: /);
+});
+
+it.each(["end", "write"])(
+  "a wrong value for %s in a timer fails its request, and is blamed on its line",
+  async (how) => {
+    expect(await post(`/object-in-a-timer/${how}`)).toBe("500");
+    await until(() => logged.length > 0);
+    const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+    const place = placeOf("/object-in-a-timer/:how", "setTimeout");
+    expect(shown).toContain(`POST /object-in-a-timer/${how}: a callback failed at ${place}`);
+  },
+);
+
+it("the terminal asks for `return reply` with the line of the route, and not after an error", async () => {
+  await post("/half-table").catch(() => undefined);
+  await post("/late-page");
+  await until(() => logged.some(({ msg }) => msg.includes("/late-page")));
+  const hints = logged.filter(({ msg }) => msg.includes("return reply"));
+  expect(hints.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text)).toEqual([
+    expect.stringContaining(placeOf("/late-page", "reply")),
+  ]);
+});
