@@ -93,7 +93,9 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     machine,
     keys: keyFacts(config),
     missingApps: config.hosts.some(({ id }) => own.has(id)) ? missingModules(config) : [],
-    missingHooks: config.hosts.some(({ id }) => own.has(id)) ? await missingHooks(config, context.env["PATH"]) : [],
+    missingHooks: config.hosts.some(({ id }) => own.has(id))
+      ? await missingHooks(config, context.env["PATH"], machine.processes[0]?.uid)
+      : [],
     differences,
   };
 }

@@ -8,14 +8,22 @@ import { PROGRAM_FOLDERS } from "../takeover/address-program.ts";
 import type { MissingHook } from "./findings/facts.ts";
 
 const EXECUTABLE = 0o111;
+const READ_BY_OTHERS = 0o044;
 const ROOT = 0;
 
-/** @param path the variable PATH of this user. A host may have it, or that of systemd. */
-export async function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""): Promise<readonly MissingHook[]> {
+/**
+ * @param path the variable PATH of this user. A host may have it, or that of systemd.
+ * @param uid of the nodes that run on this machine; absent: none runs.
+ */
+export async function missingHooks(
+  { hooks }: Pick<Config, "hooks">,
+  path = "",
+  uid?: number,
+): Promise<readonly MissingHook[]> {
   const folders = [...path.split(":").filter(Boolean), ...PROGRAM_FOLDERS];
   const found = hooks.map(async ({ name, action }): Promise<readonly MissingHook[]> => {
     if (action.type === "webhook") {
-      const keyProblem = await keyProblemOf(action.secret);
+      const keyProblem = await keyProblemOf(action.secret, uid);
       return keyProblem === null ? [] : [{ name, keyProblem }];
     }
     const [program] = action.command;
@@ -26,14 +34,14 @@ export async function missingHooks({ hooks }: Pick<Config, "hooks">, path = ""):
 }
 
 /** The hosts may have other variables than this user, and other rights. */
-async function keyProblemOf(secret: SecretSource): Promise<string | null> {
+async function keyProblemOf(secret: SecretSource, uid: number | undefined): Promise<string | null> {
   if (!("file" in secret)) return null;
   try {
-    const [user, owner] = [dirname(secret.file), secret.file].map(
-      (path) => statSync(path, { throwIfNoEntry: false })?.uid,
-    );
-    if (owner === ROOT && user !== ROOT)
-      return `has its key in ${secret.file}, which belongs to root and not to user ${user}, who owns that folder`;
+    const [folder, key] = [dirname(secret.file), secret.file].map((path) => statSync(path, { throwIfNoEntry: false }));
+    const user = uid ?? folder?.uid;
+    // A mounted secret belongs to root, and others may read it.
+    if (key?.uid === ROOT && user !== ROOT && (key.mode & READ_BY_OTHERS) === 0)
+      return `has its key in ${secret.file}, which belongs to root and not to user ${user}, ${uid === undefined ? "who owns that folder" : "who runs the nodes"}`;
     await readWebhookKeys(secret, {});
     return null;
   } catch (error) {

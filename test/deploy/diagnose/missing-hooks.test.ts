@@ -11,9 +11,9 @@ import { facts } from "./example-facts.ts";
 
 const folder = temporaryFolder();
 
-async function namedOf(hooks: string): Promise<readonly string[]> {
+async function namedOf(hooks: string, uid?: number): Promise<readonly string[]> {
   const config = parseConfigText(`${localClusterText(DEFAULT_PORTS)}${hooks}`, join(folder, "hotspare.yaml"), {});
-  return configurationFindings(facts({ missingHooks: await missingHooks(config) })).flatMap(
+  return configurationFindings(facts({ missingHooks: await missingHooks(config, "", uid) })).flatMap(
     ({ text }) => /^hooks\[\d\]/.exec(text) ?? [],
   );
 }
@@ -69,6 +69,10 @@ test.runIf(process.geteuid?.() === 0)(
     chownSync(join(folder, "service"), 850, 850);
     writeFileSync(file, `whsec_${Buffer.alloc(32, 7).toString("base64")}\n`, { mode: 0o600 });
     expect(await namedOf(hooks)).toEqual(["hooks[0]"]);
+    expect([await namedOf(hooks, 850), await namedOf(hooks, 0)]).toEqual([["hooks[0]"], []]);
+    chmodSync(file, 0o444);
+    expect(await namedOf(hooks, 850)).toEqual([]);
+    chmodSync(file, 0o600);
     chownSync(file, 850, 850);
     expect(await namedOf(hooks)).toEqual([]);
   },
