@@ -59,7 +59,9 @@ export class SourceFile {
     // The state of a host is always in WAL mode, and a rescue reads it where it lies.
     const names = this.database.prepare("select name from sqlite_schema where type = 'table'").all();
     const mayBeCopy = isLogged && !names.some(({ name }) => isSystemName(String(name)));
-    this.caution = mayBeCopy ? `The file is in WAL mode. If it lacks its newest rows, ${this.#leftBehind()}` : null;
+    this.caution = mayBeCopy
+      ? `The file is in WAL mode. A copy by .backup is complete. If another one lacks its newest rows, ${this.#leftBehind()}`
+      : null;
   }
 
   /**
