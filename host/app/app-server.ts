@@ -249,6 +249,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       const force = (answer: FastifyReply, failure: HotspareError): void => forceFields(answer, failure, access);
       const scope = new RequestScope(request, reply, force, (slip) => slips.failed(slip, request));
       scope.calls.onUnhandled = () => failIfUnanswered(reply, scope, clock);
+      if (isOfUser) scope.onEnd = () => slips.endedRaw(scope, request);
       scope.watch(isOfUser);
       pool.enter(request, scope);
       const begin = (): void => {
@@ -314,6 +315,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
   fastify.addHook("onSend", (request, reply, payload, done) => {
     const scope = pool.scopeOf(request);
     if (scope?.hasThrown === false && followsStream(reply, payload)) return;
+    if (scope !== null) scope.onEnd = () => undefined;
     logHandledError(request, reply);
     if (scope?.hasThrown === false && !scope.isExplained && !isHeld(reply))
       logOwnStatus(request, reply, payload, scope.calls.lastFailure?.error);

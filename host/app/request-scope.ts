@@ -40,6 +40,8 @@ export class RequestScope {
   /** The headers of the answer when the handler began; `null`: it has not begun. */
   headersOfHooks: object | null = null;
   setback: WritingRequest["setback"] = null;
+  /** Called when the application or Fastify ends the answer, before the end waits for calls. */
+  onEnd: () => void = () => undefined;
   readonly #request: FastifyRequest;
   readonly #reply: FastifyReply;
   readonly #force: (reply: FastifyReply, failure: HotspareError) => void;

@@ -263,12 +263,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${prefixOf(fields["request"])}${text(call)} failed, and no \`catch\` handles that`, fields);
       if (call === OWN_CODE)
-        return typeof fields["route"] === "string"
-          ? mistake(`${requestOf(fields)}: an async function without \`await\` failed in the route`, {
-              ...fields,
-              place: fields["route"],
-            })
-          : mistake(`${requestOf(fields)}: an async function without \`await\` failed`, fields);
+        return mistakeOrRoute(`${requestOf(fields)}: an async function without \`await\` failed`, fields);
       if (fields["isAwaited"] === true)
         return mistake(
           `${requestOf(fields)}: ${text(call)} failed in a function that lacks an \`await\` before it, or a \`catch\``,
@@ -277,7 +272,10 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       return mistake(`${requestOf(fields)}: ${text(call)} failed, and an \`await\` is missing before it`, fields);
     },
     [CALLBACK_FAILED]: (fields) =>
-      mistake(`${prefixOf("method" in fields ? requestOf(fields) : fields["request"])}a callback failed`, fields),
+      mistakeOrRoute(
+        `${prefixOf("method" in fields ? requestOf(fields) : fields["request"])}a callback failed`,
+        fields,
+      ),
     [SLIP_INSIDE]: (fields) =>
       mistake(`${prefixOf(fields["request"])}an async function inside a write or read failed`, fields),
     [THREAD_BUSY]: (fields) =>
@@ -336,6 +334,12 @@ function mistake(sentence: string, fields: Fields, end = ""): LogSummary {
   const cause = at === "" && because(fields) === "" ? "" : `${owner}${at}${because(fields)}`;
   return { ...trouble(`${sentence}${at}${end}${because(fields)}`), isSingle: true, ...(cause !== "" && { cause }) };
 }
+
+/** The host names the route if the error has no line of the application. */
+const mistakeOrRoute = (sentence: string, fields: Fields): LogSummary =>
+  typeof fields["route"] === "string"
+    ? mistake(`${sentence} in the route`, { ...fields, place: fields["route"] })
+    : mistake(sentence, fields);
 
 const requestOf = ({ method, path }: Fields): string => `${text(method)} ${text(path)}`;
 

@@ -57,7 +57,8 @@ export class DoubtfulKeys {
     const own = use.attempt
       ? "the statement to complete, or another key for each write"
       : "null, or a key for each write";
-    const instead = request === null ? own : "the request, and a name after it";
+    // A WebSocket begins with a GET, which must not be the key of a write.
+    const instead = request === null || request.startsWith("GET ") ? own : "the request, and a name after it";
     this.#tell({ place, reason: `the key "${key}" ${why}, and a write with a used key does nothing. Pass ${instead}` });
   }
 

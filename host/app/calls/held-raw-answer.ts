@@ -8,6 +8,7 @@ interface Held {
   /** Whether the answer must wait for them. */
   readonly mustWait: boolean;
   skipHandler(): () => void;
+  onEnd(): void;
 }
 
 /**
@@ -21,6 +22,7 @@ export function holdEnd(raw: ServerResponse, request: Held, fail: (error: unknow
   let isHeld = false;
   const held = (...rest: readonly unknown[]): ServerResponse => {
     if (isHeld) return raw;
+    request.onEnd();
     if (!request.mustWait) return end(...rest);
     isHeld = true;
     // Later bytes would overtake those of the end.

@@ -100,6 +100,16 @@ export class SlipLog {
       if (this.#isNewFor(request, place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_UNUSED);
   }
 
+  /** The handler ends its answer on the connection itself, where no hook of Fastify sees it. */
+  endedRaw(
+    { calls, hasThrown }: { readonly calls: PoolCalls; readonly hasThrown: boolean },
+    request: FastifyRequest,
+  ): void {
+    if (hasThrown) return;
+    this.unused(calls.unused, request);
+    this.waited(calls.unawaited, request);
+  }
+
   /** No error, because programs may rely on it. */
   missed(statement: string, missing: string, place: string | null): void {
     if (!this.#isNew(place, statement)) return;

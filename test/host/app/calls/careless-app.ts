@@ -432,6 +432,14 @@ export default (async (app, { pool }) => {
     void pool.read(request, () => 1).then(() => save(request));
     return "ok";
   });
+  app.post("/raw-success", async (request, { raw }) => {
+    void pool.write(request, add("raw success"));
+    raw.writeHead(200).end("ok");
+  });
+  app.post("/raw-awaited", async (request, { raw }) => {
+    await pool.write(request, add("raw awaited"));
+    raw.writeHead(200).end("ok");
+  });
   app.post("/raw", (request, reply) => {
     reply.hijack();
     void pool.write(request, bad);

@@ -15,3 +15,13 @@ test.each<[string, KeyUse, KeyUse, readonly string[]]>([
   keys.written("order 7", true, () => "/app.ts:2:1", second);
   expect(reasons).toEqual(words.map((text) => expect.stringContaining(text)));
 });
+
+test.each([
+  ["POST /chat", "Pass the request"],
+  ["GET /chat", "Pass null, or a key for each write"],
+])("the advice for a key without a value is one that a write in %s can follow", (request, advice) => {
+  const reasons: string[] = [];
+  const keys = new DoubtfulKeys(({ reason }) => void reasons.push(reason));
+  keys.written("chat undefined", false, () => "/app.ts:1:1", { work: "insert", request });
+  expect(reasons).toEqual([expect.stringContaining(advice)]);
+});

@@ -87,3 +87,16 @@ it("the terminal asks for `return reply` with the line of the route, and not aft
     expect.stringContaining(placeOf("/late-page", "reply")),
   ]);
 });
+
+it("the log names a write without `await` before an answer on reply.raw, and no write that was awaited", async () => {
+  expect([await post("/raw-awaited"), await post("/raw-success")]).toEqual(["200", "200"]);
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ place: expect.stringContaining(placeOf("/raw-success", "pool.write")) }]);
+});
+
+it("the terminal names the route of a failed stream, whose error has no line of the application", async () => {
+  expect(await post("/unheard-stream")).toBe("500");
+  await until(() => logged.length > 0);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`a callback failed in the route at ${placeOf("/unheard-stream", "app.post")}`);
+});
