@@ -54,7 +54,7 @@ export type ChangeEvent =
   /** This proxy has made a drill of the schedule, or left it out. */
   | { readonly type: "drill"; readonly drill: EndedDrill }
   /** A host cannot write to the vault any more, or can again. */
-  | { readonly type: "vault"; readonly host: NodeId; readonly writes: boolean }
+  | { readonly type: "vault"; readonly host: NodeId; readonly writes: boolean; readonly reason?: string }
   | {
       readonly type: "pool";
       readonly pool: PoolId;
@@ -130,7 +130,10 @@ export function peerEvents(
 
 export function vaultEvents(before: HostHealth, after: HostHealth): ChangeEvent[] {
   const writes = !isAway(after);
-  return writes === !isAway(before) ? [] : [{ type: "vault", host: after.host, writes }];
+  if (writes === !isAway(before)) return [];
+  const { ok = false, reason } = after.report?.body.probe ?? {};
+  const why = ok ? "its test write is overdue, as on a busy machine" : reason;
+  return [{ type: "vault", host: after.host, writes, ...(!writes && typeof why === "string" && { reason: why }) }];
 }
 
 /** A host that has just started has not written yet, which is no outage. */

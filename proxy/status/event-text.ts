@@ -80,7 +80,10 @@ export function eventText(event: ChangeEvent): EventText {
     case "vault":
       return event.writes
         ? told("ok", `${event.host} can write to the vault again`)
-        : told("bad", `${event.host} cannot write to the vault`);
+        : told(
+            "bad",
+            `${event.host} cannot write to the vault${event.reason === undefined ? "" : `: ${event.reason}`}`,
+          );
     case "quarantine":
       return event.reason === null
         ? told("ok", `${event.node} trusts its clock again`)

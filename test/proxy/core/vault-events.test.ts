@@ -74,3 +74,14 @@ test("nor does it blame the vault if that host had become a standby before it st
   world.after(250).heard(B, report(B, { fence: fence(A, 1) }, { probe: { ...wrote, ageMs: 8000 }, isStopping: true }));
   expect(told(world)).toEqual([]);
 });
+
+test.each([
+  [{ ...failed, reason: "a write took 2300 ms" }, "a write took 2300 ms"],
+  [{ ...wrote, ageMs: 8000 }, "its test write is overdue, as on a busy machine"],
+])("a proxy says why a host cannot write, because the host logs only what lasts: %j", (probe, reason) => {
+  const world = heard(new World().atWork(), wrote);
+  expect(heard(world, probe).effects).toContainEqual({
+    type: "event",
+    event: { type: "vault", host: B, writes: false, reason },
+  });
+});
