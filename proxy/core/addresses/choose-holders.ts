@@ -115,7 +115,7 @@ export const mayHold = ({ fitness }: Member, address: string): boolean =>
 
 const mayTake = (member: Member, address: string): boolean => member.fitness.ready && mayHold(member, address);
 
-/** After a long outage of all, proxies recover seconds apart, as when they read new certificates. Many requests wait at the holder. */
+/** On overloaded machines, and after a long outage of all, proxies recover seconds apart, as when they read new certificates. Many requests wait at the holder. */
 const RECOVERY_MS = 8000;
 
 /** A holder without a host keeps an address while no other proxy has been better off for some time. */
@@ -131,7 +131,8 @@ function mayKeep(holder: Member, address: string, members: readonly Member[]): b
 function leads(member: Member, holder: Member, by: "routed" | "serving"): boolean {
   if (holder.fitness[by] !== false || member.fitness[by] !== true) return false;
   const forMs = (one: Member): number => (by === "routed" ? one.routedForMs : one.servingForMs);
-  const leadMs = forMs(holder) - forMs(member) >= READY_MS ? RECOVERY_MS : UNROUTED_MS;
+  const mayBeLate = holder.fitness.overloaded === true || forMs(holder) - forMs(member) >= READY_MS;
+  const leadMs = mayBeLate ? RECOVERY_MS : UNROUTED_MS;
   return forMs(holder) >= UNROUTED_MS && forMs(member) >= leadMs;
 }
 

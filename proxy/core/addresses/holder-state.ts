@@ -59,6 +59,8 @@ export interface HolderFitness {
   readonly able: readonly string[];
   /** Addresses on whose interface its machine hears that of another proxy. Absent: an older proxy. */
   readonly greeted?: readonly string[];
+  /** Its machine has far more work than processors, so it sends its beats late, and hears late of a new primary. */
+  readonly overloaded?: boolean;
 }
 
 /**
@@ -100,8 +102,6 @@ export interface HolderReport extends HolderFitness {
   readonly moving?: readonly string[];
   /** Its beats may be late: it reads a new configuration, or a new process takes its place, which closes its port for a moment. */
   readonly reloads?: boolean;
-  /** Its beats may be late, because its machine has far more work than processors. */
-  readonly overloaded?: boolean;
 }
 
 export interface Passing {
@@ -246,7 +246,9 @@ export const newHolderState = (nowMs: number): HolderState => ({
 export function silentLimitMs(peer: HolderPeer): number {
   const { gapMs, slackMs, isRefused, heardMs, stalledMs = Number.NEGATIVE_INFINITY } = peer;
   if (isRefused) return REFUSED_MS;
-  const mayBeLate = hasMoreWork(peer) || peer.report.overloaded === true || heardMs - stalledMs < STALL_MEMORY_MS;
+  // An address that moves back and forth between such machines breaks more connections than a late move.
+  if (peer.report.overloaded === true) return MAX_SLACK_MS + MAX_SILENT_MS;
+  const mayBeLate = hasMoreWork(peer) || heardMs - stalledMs < STALL_MEMORY_MS;
   return slackMs + (mayBeLate ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
 }
 

@@ -54,3 +54,31 @@ it("an older holder, which does not say whether it serves some pool, keeps the a
   world.run(30_000);
   expect(world.layout()).toEqual([[FIRST]]);
 });
+
+it("a holder on an overloaded machine keeps the address through a stall of two seconds, and loses it when it dies", () => {
+  const world = Object.assign(settled(), { overloaded: true });
+  world.run(100);
+  world.pause(FIRST);
+  world.run(2000);
+  world.resume(FIRST);
+  world.run(3000);
+  expect(world.layout()).toEqual([[FIRST]]);
+  world.kill(FIRST);
+  world.run(2700);
+  expect(world.layout()).toEqual([[SECOND]]);
+});
+
+it.each([
+  [4000, FIRST],
+  [9000, SECOND],
+])(
+  "an overloaded holder that hears of a new primary %i ms after the others leaves the address at %s",
+  (lateMs, holder) => {
+    const world = Object.assign(settled(), { overloaded: true });
+    for (const id of world.ids) world.change(id, { routed: false });
+    world.run(3000);
+    world.change(SECOND, { routed: true });
+    world.run(lateMs);
+    expect(world.layout()).toEqual([[holder]]);
+  },
+);
