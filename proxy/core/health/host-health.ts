@@ -24,6 +24,7 @@ import {
 import {
   afterMistake,
   afterRoundTrip,
+  isEntering,
   longestStretch,
   NO_PATIENCE,
   stretchOf,
@@ -146,7 +147,10 @@ export const healthWakeMs = (health: HostHealth): number => Math.min(health.prob
  * that is always late.
  */
 export const probeStretchOf = (health: HostHealth, settings: FailoverSettings): number =>
-  isSilenced(health) ? longestStretch(settings) : stretchOf(health.patience, settings);
+  isSilenced(health) ? longestStretch(settings) : allowedStretch(health, settings);
+
+const allowedStretch = ({ report, patience }: HostHealth, settings: FailoverSettings): number =>
+  report !== null && isEntering(report.body) ? longestStretch(settings) : stretchOf(patience, settings);
 
 const isSilenced = ({ verdict }: HostHealth): boolean => verdict.type === "down" && verdict.reason === "missed";
 
@@ -279,7 +283,7 @@ export const isUnreached = ({ verdict, control, data }: HostHealth): boolean =>
   verdict.type === "down" && control.answers > 0 && control.lastFailure === null && data.lastFailure !== null;
 
 function downReason(health: HostHealth, nowMs: number, settings: FailoverSettings): DownReason | null {
-  const stretch = stretchOf(health.patience, settings);
+  const stretch = allowedStretch(health, settings);
   const silentMs = isPrompt(health.promptness, nowMs, settings) ? settings.promptSilentMs : settings.silentMs;
   const control = estimatorState(health.control, nowMs, { ...settings, silentMs: silentMs * stretch });
   const data = estimatorState(health.data, nowMs, { ...settings, silentMs: settings.silentMs * stretch });

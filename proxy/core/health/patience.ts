@@ -5,6 +5,7 @@
  * proxy gives that host's probes more time, and allows it a longer silence, until the host answers in time again. A
  * refused connection counts as soon as ever.
  */
+import type { HostReport } from "../../../shared/wire/reports.ts";
 import type { FailoverSettings } from "./timing.ts";
 
 export interface Patience {
@@ -31,6 +32,20 @@ export const afterMistake = ({ mistakes }: Patience, pools: number, nowMs: numbe
 /** A host that has many pools to open will be slow. The wrong verdicts by which a proxy would learn that make it slower. */
 export const whileOpening = (before: Patience, pools: number, nowMs: number): Patience =>
   pools > MANY_POOLS ? { mistakes: MAX_MISTAKES, neededMs: nowMs } : before;
+
+/** Shorter entries cost less than a takeover that waits for a silent host. */
+const LONG_ENTRIES_MS = 1000;
+
+/**
+ * Returns whether a host runs long schema entries, or may begin them before its next report. They keep its machine busy, and a
+ * wrong verdict throws that work away. A host that serves a pool counts only once it takes another one over.
+ */
+export const isEntering = ({ pools }: HostReport): boolean =>
+  pools.some(
+    ({ role, work, entriesMs = 0 }) =>
+      (role === "taking-over" && work !== undefined) ||
+      (entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving))),
+  );
 
 /** Forgets one mistake for each window in which half of the present time limit would have been enough. */
 export function afterRoundTrip(before: Patience, ms: number, nowMs: number, settings: FailoverSettings): Patience {

@@ -243,6 +243,21 @@ it.each([
   expect(world.verdict(A)).toBe(verdict);
 });
 
+const ENTRY = { what: "runs schema entry long", forMs: 500 };
+
+it.each([
+  [{ entriesMs: 39_000 }, 2000, "suspect: timeout"],
+  [{ role: "taking-over", work: ENTRY }, 2000, "suspect: timeout"],
+  [{ role: "taking-over", work: ENTRY }, 10_000, "down: missed"],
+  [{ entriesMs: 50 }, 2000, "down: missed"],
+  [{ entriesMs: 39_000, role: "primary", serving: true }, 2000, "down: missed"],
+] as const)("a host with the schema entries %j that is silent for %i ms is %s", (entry, silentMs, verdict) => {
+  const world = new World().atWork();
+  world.heard(B, report(B, { fence: fence(A, 1), ...entry }));
+  for (let passedMs = 0; passedMs < silentMs; passedMs += 250) world.after(250).failed(B, "timeout");
+  expect(world.verdict(B)).toBe(verdict);
+});
+
 it.each([
   [16, "down: missed"],
   [99, "suspect: timeout"],
