@@ -39,6 +39,8 @@ interface Judged {
 
 /** The trials take at most this part of the time. */
 const PAUSE_FACTOR = 20;
+/** After a failed entry the host is no candidate, and somebody waits who has corrected the rows. */
+const FAILED_PAUSE_FACTOR = 3;
 const MIN_PAUSE_MS = 60_000;
 const MAX_TRIAL_MS = 3_600_000;
 /** A trial writes nothing to the vault, so that time is assumed: 5 MiB a second, as to two members over 100 Mbit/s. */
@@ -178,7 +180,8 @@ export class SchemaFitness {
     this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
     const nowMs = clock.monotonicMs();
     this.#trialMs = failure === null ? Math.round(nowMs - beganMs + publishMs) : null;
-    this.#nextTrialMs = nowMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (nowMs - beganMs));
+    const factor = isRefused ? FAILED_PAUSE_FACTOR : PAUSE_FACTOR;
+    this.#nextTrialMs = nowMs + Math.max(MIN_PAUSE_MS, factor * (nowMs - beganMs));
     onTried();
   }
 
