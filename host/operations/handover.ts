@@ -177,7 +177,8 @@ export class Handover {
 
   async #rank(doubtsVault: boolean, named: string | null = null): Promise<readonly Candidate[]> {
     const { successors, pool } = this.#options;
-    return successors.rank(await successors.ask(doubtsVault), pool.id, named);
+    const replies = await successors.ask(doubtsVault);
+    return successors.rank(replies, pool.id, { named, headSlot: pool.state.applied?.slot });
   }
 
   /** Returns the requested host, or all eligible ones, best first. */

@@ -49,9 +49,13 @@ export class SuccessorFinder {
     return Promise.all(others.map((host) => this.#ask(host, doubtsVault)));
   }
 
-  /** Ranks the hosts, eligible ones first, best first. @param named the one that an operator has asked for */
-  rank(replies: readonly RankedHost[], pool: PoolId, named: string | null = null): readonly Candidate[] {
-    return rankSuccessors(replies, { ...this.#options.rules(pool), pool, named });
+  /** Ranks the hosts, eligible ones first, best first. */
+  rank(
+    replies: readonly RankedHost[],
+    pool: PoolId,
+    known: Pick<SuccessorRules, "named" | "headSlot"> = {},
+  ): readonly Candidate[] {
+    return rankSuccessors(replies, { ...this.#options.rules(pool), pool, ...known });
   }
 
   /**

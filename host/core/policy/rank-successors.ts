@@ -30,6 +30,8 @@ export interface SuccessorRules extends EligibilityRules, HomeRules {
   readonly storageFreshMs: number;
   /** Maximum lag: clients would wait while the host catches up. */
   readonly maxLagMs: number;
+  /** The primary's last record. A host that has it need not catch up, however long ago it listed the journal. */
+  readonly headSlot?: number | undefined;
   /** The host that an operator has asked for. It counts also if the trial of its schema entries was cut short. */
   readonly named?: string | null | undefined;
   /** Returns why an operator took the host offline; `null` if it is online. */
@@ -65,7 +67,7 @@ function judge(replies: RankedHost, rules: SuccessorRules): Candidate {
     (host === rules.named && mayRunUntried(entry?.untried ?? "") ? null : entry?.untried) ??
     missingProgram(entry ?? null) ??
     vaultProblemOf(report, rules.storageFreshMs) ??
-    lagReason(entry?.lagMs ?? 0, rules);
+    (entry !== undefined && entry.slot === rules.headSlot ? null : lagReason(entry?.lagMs ?? 0, rules));
   return { host, report, unfit, slot: entry?.slot ?? null, lagMs: entry?.lagMs ?? null };
 }
 

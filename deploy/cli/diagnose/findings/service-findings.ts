@@ -147,6 +147,10 @@ function served({ id }: PoolConfig, { status }: DoctorFacts): readonly FindingLi
     : [warning(SUBJECT, text, "check hotspare status and the log of that proxy")];
 }
 
+/** A busy host with more pools lists their journals so much later on purpose. */
+const FEW_POOLS = 16;
+const SLOW_LISTING_MS = 5000;
+
 interface Behind {
   readonly host: string;
   readonly unfit: string | null;
@@ -157,6 +161,7 @@ interface Behind {
 function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLine[] {
   const { config, decisions } = facts;
   const rules = { pool: id, vaultId: config.vault.id, hangMs: config.health.hangMs };
+  const slowListingMs = config.pools.length > FEW_POOLS ? SLOW_LISTING_MS : 0;
   const serving = new Set<string>();
   const others = respondingHosts(facts).flatMap(({ host, report }): Behind[] => {
     const entry = report.pools.find(({ pool }) => pool === id);
@@ -186,7 +191,7 @@ function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLin
         ]
       : []),
     ...alike(id, others, facts),
-    ...others.flatMap((other) => lagging(id, other, maxLagMsOf(config) + FAR_BEHIND_MS)),
+    ...others.flatMap((other) => lagging(id, other, maxLagMsOf(config) + FAR_BEHIND_MS + slowListingMs)),
   ];
 }
 
@@ -276,9 +281,9 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   },
   {
     unfit: ENTRY_FAILED,
-    mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet. If the entry is right, correct the rows instead; the host then tries again by itself",
+    mend: "correct that entry in the application of each host that has it, and restart these one after the other, the primary last: it has run nowhere yet. If the entry is right, correct the rows instead; the host then tries again by itself, usually within a minute",
     shared:
-      "correct the rows of this pool; the host tries again by itself. If the entry itself is wrong, correct it, and keep its present text in its `replaces`, because other pools of this application may have run that. Then restart the hosts that have it, one after the other. See docs/upgrade.md, Several pools with one application",
+      "correct the rows of this pool; the host tries again by itself, usually within a minute. If the entry itself is wrong, correct it, and keep its present text in its `replaces`, because other pools of this application may have run that. Then restart the hosts that have it, one after the other. See docs/upgrade.md, Several pools with one application",
   },
   {
     unfit: /does not know.*(?:the pool belongs to|this host runs spaces)/,

@@ -84,3 +84,14 @@ test("a host that lacks the program gets no planned takeover", () => {
   const workerProblem = "the program is missing on this machine: this host finds no folder /srv/shop";
   expect(unfit({ ...STANDBY, workerProblem })).toBe(workerProblem);
 });
+
+test("a standby that lists the journal seldom is catching up only if it lacks a record", () => {
+  const report = {
+    ...reportOf([{ ...STANDBY, slot: 7, lagMs: 5000 }]),
+    candidate: true,
+    probe: { ok: true, ageMs: 0, latencyMs: 1 },
+  };
+  const unfitAt = (headSlot: number): string | null =>
+    rankSuccessors([{ host: HOST, report }], { ...RULES, headSlot })[0]!.unfit;
+  expect([unfitAt(7), unfitAt(8)]).toEqual([null, "it is catching up: clients would have to wait"]);
+});
