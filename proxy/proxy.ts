@@ -32,7 +32,7 @@ import { EventFile } from "./status/event-file.ts";
 import { EventLog } from "./status/event-log.ts";
 import { measureDay } from "./status/measure-day.ts";
 import { ProtocolMismatches } from "./nodes/protocol-mismatches.ts";
-import { TlsRefusals } from "./nodes/tls-refusals.ts";
+import { tlsRefusals, type Refusals } from "./nodes/refusals.ts";
 import { lastSeen } from "./admin/last-seen.ts";
 import type { ProbeOptions } from "./admin/health-endpoints.ts";
 import { proxyMetrics, type ProxyMetrics } from "./admin/proxy-metrics.ts";
@@ -67,7 +67,7 @@ class ProxyNode {
   readonly #transport: HeartbeatsOnly;
   readonly #selfMonitor: SelfMonitor;
   readonly #protocolMismatches: ProtocolMismatches;
-  readonly #tlsRefusals = new TlsRefusals();
+  readonly #tlsRefusals: Refusals;
   readonly #probeDispatcher: ProbeDispatcher;
   readonly #gossiper: Gossiper;
   readonly #traffic: Traffic;
@@ -102,6 +102,7 @@ class ProxyNode {
     this.#configStatus = initialStatus(config);
     this.#rules = proxyRules(config, id);
     this.#bootId = randomId<BootId>(random);
+    this.#tlsRefusals = tlsRefusals(clock);
     const onChange = (): void => this.#traffic.configure(this.#trafficSettings());
     this.#addresses = new HostAddresses(config.hosts, onChange);
     this.#wake = new WakeTimer(clock, () => this.#dispatch({ type: "tick" }));

@@ -15,6 +15,7 @@ import type { ProxyEvent } from "../core/proxy-event.ts";
 import type { ProtocolMismatches } from "./protocol-mismatches.ts";
 import type { Transport, TransportResult } from "./transport.ts";
 import type { Address } from "../../shared/net/address.ts";
+import { Refusals } from "./refusals.ts";
 import { formatAddress } from "../../shared/net/address.ts";
 
 export interface GossiperOptions {
@@ -33,17 +34,18 @@ export interface GossiperOptions {
 export class Gossiper {
   readonly #options: GossiperOptions;
   readonly #bootIds = new Map<NodeId, string>();
-  readonly #refusals = new Map<NodeId, string>();
+  readonly #refusals: Refusals;
   /** The last address of each proxy that answered. A proxy moves to a new address when it restarts. */
   readonly #reached = new Map<NodeId, Address>();
 
   constructor(options: GossiperOptions) {
     this.#options = options;
+    this.#refusals = new Refusals(options.clock, ({ code, reason }) => (code === "HS_MESSAGE_VERSION" ? null : reason));
   }
 
   /** Returns why that proxy rejects messages of this one; `null` if it accepts them. */
   refusal(peer: NodeId): string | null {
-    return this.#refusals.get(peer) ?? null;
+    return this.#refusals.of(peer);
   }
 
   async exchange({ peer, observations, digest }: GossipEffect): Promise<void> {
@@ -53,7 +55,7 @@ export class Gossiper {
     const result = await this.#find(to, { observations, digest });
     if (signal.aborted) return;
     protocols.record(peer, result);
-    this.#record(peer, result);
+    this.#refusals.record(peer, result);
     if (result.type === "answer") {
       const { observations: received, wanted } = result.answer;
       onEvent({ type: "gossipAnswered", peer, observations: received, wanted });
@@ -118,12 +120,6 @@ export class Gossiper {
     });
     if (result.type === "answer") clocks.record(to.id, { askedMs, ...result.answer });
     return result;
-  }
-
-  #record(peer: NodeId, result: TransportResult<"gossip">): void {
-    const rejected = result.type === "failed" && result.kind === "rejected" && result.code !== "HS_MESSAGE_VERSION";
-    if (rejected) this.#refusals.set(peer, result.reason);
-    else this.#refusals.delete(peer);
   }
 }
 

@@ -13,7 +13,7 @@ import type { HostReport } from "../../shared/wire/reports.ts";
 import type { HostAddresses } from "./host-addresses.ts";
 import type { ProxyEvent } from "../core/proxy-event.ts";
 import type { ProtocolMismatches } from "./protocol-mismatches.ts";
-import type { TlsRefusals } from "./tls-refusals.ts";
+import type { Refusals } from "./refusals.ts";
 import type { Transport, TransportResult } from "./transport.ts";
 import type { Address } from "../../shared/net/address.ts";
 
@@ -28,7 +28,7 @@ export interface HeartbeatOptions {
   /** Number of the newest revision that this proxy knows. */
   readonly revision: () => number;
   readonly protocols: ProtocolMismatches;
-  readonly tlsRefusals?: Pick<TlsRefusals, "record">;
+  readonly tlsRefusals?: Pick<Refusals, "record">;
 }
 
 export class Heartbeats {
