@@ -1,9 +1,9 @@
 /** Finds in the status and the events of a proxy what people have to know. Pure. */
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
-import { asOutage, bad, OUTAGE, step, type Finding } from "../status/findings/finding.ts";
+import { asOutage, bad, OUTAGE, type Finding } from "../status/findings/finding.ts";
 import { findings } from "../status/findings/findings.ts";
 import { asSeen, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
-import { warnsOfServed } from "../status/findings/pool-findings.ts";
+import { stepsDuringWork, warnsOfServed } from "../status/findings/pool-findings.ts";
 import { isWork } from "../../shared/wire/work.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
@@ -54,7 +54,7 @@ const longWork = (pool: string, work: string): Finding =>
   bad(
     `${pool} waits for its next primary.`,
     `${work}. Requests wait for a while, then they fail with 503.`,
-    step("Wait.", "Every other host would have to begin it anew.", null),
+    ...stepsDuringWork(pool),
   );
 
 /** What people have to do after a takeover, by its cause. */

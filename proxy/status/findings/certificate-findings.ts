@@ -57,6 +57,8 @@ export function certificateFindings(
   around: Around,
 ): {
   readonly causes: readonly Finding[];
+  /** All pools are served, but a node with such a certificate may seem silent. */
+  readonly rejections: readonly Finding[];
   readonly others: readonly Finding[];
 } {
   const found = [...hosts, ...proxies].flatMap(({ id, certificates: own = [], quarantined = null, clockOffsetMs }) => {
@@ -86,8 +88,8 @@ export function certificateFindings(
   const orders = ordersOf(issued, around);
   const ended = orders.filter(({ tone }) => tone === "bad");
   const others = [...soon, ...orders.filter(({ tone }) => tone !== "bad")];
-  if (!isCause) return { causes: ended, others: [...now, ...others] };
-  return { causes: [...now.map((one): Finding => ({ ...one, tone: "bad" })), ...ended], others };
+  if (!isCause) return { causes: ended, rejections: now, others };
+  return { causes: [...now.map((one): Finding => ({ ...one, tone: "bad" })), ...ended], rejections: [], others };
 }
 
 /** Each certificate from an authority has its own problem. All proxies know of it. */

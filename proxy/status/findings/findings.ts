@@ -41,12 +41,13 @@ export function findings(status: ProxyStatus, around: Around = UNDER_SYSTEMD): r
 
 /** The one list of findings. */
 export function findingsOf(view: JudgedView, around: Around): readonly Finding[] {
-  const { causes, others } = certificateFindings(view, around);
+  const { causes, rejections, others } = certificateFindings(view, around);
   const unrouted = view.pools.filter((pool) => !isServedElsewhere(pool, view));
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
   const [lost, moving] = [lostFindings(view), takingOver(view).map(withEvents)];
   const rest = [
     ...(moving.length > 0 ? [] : lost),
+    ...rejections,
     ...memberFindings(view),
     ...addressFindings(view, around).map(withEvents),
     ...withoutSuccessor(view, around),

@@ -9,6 +9,7 @@ import { hostsBack, isOffline } from "./silent-findings.ts";
 import { FAILS_WRITES, HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { isBehind } from "../../../shared/wire/stranded.ts";
+import { isWork } from "../../../shared/wire/work.ts";
 import { isSealedByCopy } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { SERVED_LAST } from "../pool-trouble.ts";
 
@@ -265,9 +266,22 @@ export function takingOver({ pools, hosts, proxies, maintenance = null }: Judged
   const lines = moving.map(({ id, trouble: what = null }) =>
     passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice),
   );
-  const detail = "Requests wait meanwhile, and fail after park.wait. There is nothing for you to do.";
-  return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps: [], lines }];
+  const working = moving.find((pool) => isWork(pool.trouble ?? null));
+  const waits = "Requests wait meanwhile, and fail after park.wait.";
+  const detail = working === undefined ? `${waits} There is nothing for you to do.` : `${working.trouble}. ${waits}`;
+  const steps = working === undefined ? [] : stepsDuringWork(working.id);
+  return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps, lines }];
 }
+
+/** A restart would not help the host that is at work. */
+export const stepsDuringWork = (pool: string): readonly Step[] => [
+  step("Wait.", "Every other host with the new application would have to begin it anew.", null),
+  step(
+    "If clients cannot wait, name a host that still has the former application.",
+    "It serves at once, and the work so far is lost.",
+    `hotspare failover --pool ${pool} --to <host>`,
+  ),
+];
 
 const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
 

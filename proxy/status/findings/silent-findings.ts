@@ -40,13 +40,15 @@ export function silentProxies(
 
 const isRefusing = ({ reason = null }: ProxyNodeStatus): boolean => reason !== null;
 
-/** They run and serve clients. If several refuse this proxy, the cause is here. */
+/** They run. If several refuse this proxy, the cause is here. */
 function refusedBy(proxies: JudgedView["proxies"], self: string): Finding {
   const [first] = proxies;
   const where = proxies.length > 1 ? ` The cause is probably on the machine of ${self}.` : "";
   const compare = step("Compare the secret, the certificates and the clocks of these machines.", "", "hotspare doctor");
   const headline = `${namesOf(proxies)} ${proxies.length === 1 ? "rejects" : "reject"} the messages of ${self}.`;
-  return warn(headline, `${first?.reason}.${where} Clients are served meanwhile.`, compare);
+  // Hosts may reject the same certificate.
+  const served = /certificate/i.test(first?.reason ?? "") ? "" : " Clients are served meanwhile.";
+  return warn(headline, `${first?.reason}.${where}${served}`, compare);
 }
 
 const isMinority = (proxies: JudgedView["proxies"]): boolean => {

@@ -384,6 +384,26 @@ describe("the status page begins with", () => {
     expect([kindOf({ state: "waiting" }), kindOf(atWork)]).toEqual(["outage", "outage"]);
   });
 
+  test("the way out of a long schema entry, in place of the word that there is nothing to do", () => {
+    const status = statusOf(followed());
+    const atWork = { state: "taking-over", primary: null, trouble: "host-b runs schema entry long for 78 s" } as const;
+    const page = pageOf({ ...status, pools: status.pools.map((pool) => ({ ...pool, ...atWork })) });
+    expect(page).toContain("hotspare failover --pool main --to");
+    expect(page).not.toMatch(/nothing for you to do/i);
+  });
+
+  test("the expired certificate, before the proxy that seems silent because of it", () => {
+    const world = followed();
+    const expired = { reason: "tls.control.cert: the certificate of CN=m expired on Monday", isRejected: true };
+    world.heard(B, report(B, { fence: fence(A, 1) }, { certificates: [expired] }));
+    const status = statusOf(world);
+    const silent = status.proxies
+      .slice(1)
+      .map((proxy) => ({ ...proxy, id: parseNodeId("proxy-9"), health: "down" as const }));
+    const headlines = findings({ ...status, proxies: [...status.proxies, ...silent] }).map(({ headline }) => headline);
+    expect(headlines).toEqual(["Nodes reject a certificate.", "proxy-9 does not answer."]);
+  });
+
   test("the maintenance that prevents a takeover, and how to end it", () => {
     const status = statusOf(followed());
     const maintenance = { by: "kim", atMs: 0, reason: "new switches", untilMs: null };
