@@ -1,6 +1,6 @@
 /** A new process takes the place of a proxy while clients that never retry use it. */
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { Agent, request, type IncomingMessage } from "node:http";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
@@ -8,10 +8,12 @@ import { assert } from "../../shared/errors.ts";
 import { sleep } from "../../shared/clock.ts";
 import type { Address } from "../../shared/net/address.ts";
 import { systemClock } from "../../shared/system-clock.ts";
+import { Authority } from "../certificates.ts";
 import { until } from "../until.ts";
 import { send } from "../proxy/relay/raw-client.ts";
 import { freePorts } from "./free-ports.ts";
 import { Nodes } from "./nodes.ts";
+import { Writers } from "./writers.ts";
 
 const REPLACEMENTS = 10;
 const PAUSE_MS = 8;
@@ -100,6 +102,30 @@ it("lets no client fail, neither one with new connections nor one that keeps its
   expect(failures).toEqual([]);
   // No other node took this for a failure of a host.
   expect((await nodes.status("proxy-2")).pools[0]).toMatchObject({ epoch, state: "serving" });
+});
+
+it("lets no write fail while TLS between the nodes is turned on, in the order of the manual", async () => {
+  const authority = new Authority();
+  onTestFinished(() => authority.remove());
+  const files = JSON.stringify(authority.issue("node"), ["cert", "key", "ca"]);
+  const nodes = await Nodes.make({ hosts: 2, proxies: 1, onMembers: true });
+  onTestFinished(() => nodes.end());
+  nodes.startAll();
+  await nodes.served();
+  await fetch(`${nodes.url()}/spaces/turned`, { method: "PUT" });
+  const writers = new Writers({ url: () => nodes.url(), clients: 2, space: "turned", restMs: 20 });
+  await until(() => writers.acknowledged.length > 0);
+
+  appendFileSync(nodes.config, `tls: { control: ${files}, data: ${files} }\n`);
+  await replace(nodes);
+  const others = [...nodes.hosts.keys(), ...nodes.members];
+  await Promise.all(others.map((id) => nodes.signal(id, "SIGTERM")));
+  const before = writers.acknowledged.length;
+  for (const id of others) nodes.start(id);
+  await until(() => writers.acknowledged.length > before + 2);
+  await writers.stop();
+  await stopLast(nodes);
+  expect(writers.failures).toEqual([]);
 });
 
 it("lets no client fail while it gets more and fewer workers", async () => {

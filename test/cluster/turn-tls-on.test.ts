@@ -1,5 +1,5 @@
 /** An operator adds TLS between the nodes to a cluster whose vault is on its own machines, and does what the doctor says. */
-import { appendFileSync } from "node:fs";
+import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { Authority } from "../certificates.ts";
 import { until } from "../until.ts";
@@ -11,6 +11,7 @@ interface Found {
   readonly cause: string | null;
 }
 
+const ALL_AT_ONCE = "reload all proxies, and then restart all hosts and members of the vault at once";
 const PATIENTLY = { everyMs: 500 };
 
 test("the doctor names each restart that TLS needs, also that of members which the operator has forgotten", async () => {
@@ -33,7 +34,12 @@ test("the doctor names each restart that TLS needs, also that of members which t
   appendFileSync(nodes.config, `tls: { control: { cert: "${cert}", key: "${key}", ca: "${ca}" } }\n`);
   await until(() => nodes.ids.every((id) => nodes.log(id).includes("restart this node")));
   await until(async () => JSON.stringify(await nodes.status()).includes("tls.control"));
-  expect(await cures()).toEqual([expect.stringContaining("restart all hosts, proxies and members of the vault")]);
+  expect(await cures()).toEqual([expect.stringContaining(ALL_AT_ONCE)]);
+  // With TLS at the admin address, too, the doctor can ask no node.
+  const text = readFileSync(nodes.config, "utf8");
+  writeFileSync(nodes.config, text.replace("tls: { ", `tls: { admin: { cert: "${cert}", key: "${key}" }, `));
+  expect(await cures()).toEqual([expect.stringContaining(ALL_AT_ONCE)]);
+  writeFileSync(nodes.config, text);
 
   await restart(nodes.ids);
   await until(() => nodes.log("host-a").includes("the host waits for its vault"));

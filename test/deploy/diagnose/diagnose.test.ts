@@ -994,7 +994,7 @@ test("the doctor does not blame the disk of a host whose main thread stands stil
 
 test("the doctor does not let nodes turn tls.data on one after the other", () => {
   const mends = diagnose(proxyIs({ pendingRestart: ["tls.data.cert"] })).map(({ mend }) => mend);
-  expect(mends).toContainEqual(expect.stringContaining("restart all hosts and proxies at once"));
+  expect(mends).toContainEqual(expect.stringContaining("reload all proxies, and then restart all hosts at once"));
 });
 
 test.each(["tls.control.cert", "listen"])(

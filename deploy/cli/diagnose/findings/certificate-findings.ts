@@ -10,7 +10,7 @@ import {
   setClockOf,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
-import { hasBrokenCertificate, refusingBy, type RefusingNode } from "./trust.ts";
+import { hasBrokenCertificate, ONLY_ONE_HAS_TLS, refusingBy, type RefusingNode } from "./trust.ts";
 import { viewLines, machineOf } from "./view-lines.ts";
 
 const SUBJECT = "certificates";
@@ -108,7 +108,7 @@ const CURES: readonly { readonly reason: RegExp; readonly mend: (id: string) => 
     mend: (id) => `issue a certificate for the machine of ${id} that names this address; see docs/tls.md`,
   },
   {
-    reason: /requires TLS|wrong version number|packet length/,
+    reason: ONLY_ONE_HAS_TLS,
     mend: (id) =>
       `see the log of ${id}: with HS_PORT_TAKEN, end the other program on its port. Otherwise one of the two has no tls.control: copy the right configuration to both machines, and restart ${id}`,
   },

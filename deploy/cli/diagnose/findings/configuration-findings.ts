@@ -14,13 +14,15 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { oddCopy, writesOf } from "./odd-copy.ts";
+import { ONLY_ONE_HAS_TLS, refusingBy } from "./trust.ts";
 import { isStartedBeforeCopy } from "./vault-move.ts";
 import { doctorView, viewLines } from "./view-lines.ts";
 import type { JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 
 const SUBJECT = "configuration";
 const NOT_YET = "first repair what hotspare config check names, or the node may not start again. Only then: ";
-const AT_ONCE = "if tls.data was turned on or off, restart all hosts and proxies at once; see docs/tls.md. Otherwise ";
+const AT_ONCE =
+  "if tls.data was turned on or off, reload all proxies, and then restart all hosts at once; see docs/tls.md. Otherwise ";
 
 export function configurationFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { config } = facts;
@@ -151,14 +153,22 @@ function told({ config: { notify, heartbeat, copyOf, file } }: DoctorFacts): rea
 }
 
 /** Commands use `tls.control` of the file at once, and nodes only from their next start on. */
-function switchOfTls({ config, status }: DoctorFacts, { proxies }: JudgedView): FindingLine | null {
-  const waiting = [...status.hosts, ...proxies].filter(({ pendingRestart = [] }) =>
+function switchOfTls(facts: DoctorFacts, { proxies }: JudgedView): FindingLine | null {
+  const { config, status } = facts;
+  const told = [...status.hosts, ...proxies].filter(({ pendingRestart = [] }) =>
     pendingRestart.some((key) => key === "tls" || key.startsWith("tls.control")),
   );
-  if (waiting.length === 0) return null;
-  const text = `tls.control was changed in the file, and these still run without that change: ${waiting.map(({ id }) => id).join(", ")}`;
-  const all = config.vault.members.length === 0 ? "hosts and proxies" : "hosts, proxies and members of the vault";
-  const mend = `give the file of each machine the same change, then restart all ${all}. Until the last one has restarted, they may reject one another`;
+  // If `tls.admin` has changed, too, no node can tell this command what it waits for.
+  const others = refusingBy(facts, "certificate").filter(({ reason }) => ONLY_ONE_HAS_TLS.test(reason));
+  const isAlone = others.length > 1 && [...facts.hosts, ...facts.proxies].every(({ refusal }) => refusal !== null);
+  const names = (told.length > 0 || !isAlone ? told : others).map(({ id }) => id);
+  if (names.length === 0) return null;
+  const text =
+    told.length > 0
+      ? `tls.control was changed in the file, and these still run without that change: ${names.join(", ")}`
+      : `tls.control is ${config.tls.control === null ? "off" : "on"} in this file, and not in the nodes that run: ${names.join(", ")}`;
+  const all = config.vault.members.length === 0 ? "hosts" : "hosts and members of the vault";
+  const mend = `if that is meant, give the file of each machine the same change, reload all proxies, and then restart all ${all} at once; see docs/tls.md. A node that restarts alone is shut out. Otherwise correct this file`;
   return lastingError(SUBJECT, text, mend, { states: [trouble.configuration, trouble.tlsSwitch] });
 }
 

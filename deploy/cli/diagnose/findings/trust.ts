@@ -16,6 +16,9 @@ export const refusingBy = ({ hosts, proxies, decisions }: DoctorFacts, cause: Re
     refusal?.cause === cause && exclusionReason(decisions, id) === null ? [{ id, ...refusal }] : [],
   );
 
+/** What OpenSSL and Hotspare say if one side of a connection has no `tls.control`. */
+export const ONLY_ONE_HAS_TLS = /requires TLS|wrong version number|packet length/;
+
 /** Whether others cannot accept the certificates that this machine shows them. */
 export const hasBrokenCertificate = ({ tls }: DoctorFacts): boolean =>
   tls.some((one) => one.section === "control" && isBroken(one));
