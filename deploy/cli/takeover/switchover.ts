@@ -111,6 +111,8 @@ async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly 
     const reason = `${serving} serves pool ${pool} now, not ${options.from}. Look again`;
     throw new HotspareError("HS_USAGE", { reason });
   }
+  const late = dryRun || to === null ? null : lateEntries(client.config, to, poolEntryAt(snapshot, to, pool));
+  if (late !== null && !options.json) context.warn(`warning: ${late}`);
   const spinner = new Spinner(context, `${serving} ${dryRun ? "asking the hosts" : `moving pool ${pool}`}`);
   const handover = handOverPool(client, snapshot, { pool, to, cause: causeOf(order, "switchover"), dryRun });
   return { pool, ...(await handover.finally(() => spinner.end())) };

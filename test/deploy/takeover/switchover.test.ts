@@ -57,6 +57,11 @@ test("switchover --dry-run says that requests fail if the entries take longer th
   expect((await switchover("--dry-run")).out).toMatch(/host-b needs about 3 min .* requests fail after park.wait/);
 });
 
+test("switchover warns of that before it moves the pool to a host that was named", async () => {
+  nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], entriesMs: 180_000 });
+  expect((await switchover("--to", "host-b")).err).toContain("requests fail after park.wait");
+});
+
 test("switchover --dry-run warns of a next host whose disk is nearly full", async () => {
   const shortage = "the disk of /data has less than 32 MiB left";
   nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], shortage });
