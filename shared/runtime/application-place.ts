@@ -156,6 +156,10 @@ const CALLS_BACK_ALONE = /zlibBufferOn\w+ \(node:zlib:|exithandler \(node:child_
 export const isOfOwnCallback = (error: Error): boolean =>
   abortedPlaces(error).length > 0 && [CALLS_BACK, CALLS_BACK_ALONE].some((frame) => frame.test(error.stack ?? ""));
 
+/** The same for a function of `process.nextTick`, from which streams call their listeners, too. */
+export const isOfOwnTick = (error: Error): boolean =>
+  abortedPlaces(error).length > 0 && /node:internal\/process\/task_queues:\d+:\d+\)?$/.test(error.stack ?? "");
+
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {
   const trace: CallTrace = {};

@@ -1,8 +1,9 @@
 /**
- * Keeps a host alive after a typo in the callback of a timer or of `node:fs` and the like, which would end one host after the other. An error that an
+ * Keeps a host alive after a typo in a listener, or in the callback of a timer or of `node:fs` and the like, which would end one host after the other. An error that an
  * application throws on purpose in a timer, or outside a request, still ends the process, because programs rely on that.
  */
-import { isOfOwnCallback } from "./application-place.ts";
+import type { EventEmitter } from "node:events";
+import { isOfOwnCallback, isOfOwnTick, placeInApplication } from "./application-place.ts";
 
 interface SlipHearer {
   readonly isRequest: boolean;
@@ -12,6 +13,9 @@ interface SlipHearer {
 const SLIPS = [TypeError, ReferenceError, RangeError, SyntaxError];
 /** A client may cause these with a name. Another host would do no better. */
 const OF_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|ENOTEMPTY|ENAMETOOLONG)$/;
+
+/** Nor would it reach a server that is down. Hotspare listens to the errors of all its own connections. */
+const OF_CONNECTING = /^(?:connect|getaddrinfo)$/;
 
 let isForgiving = false;
 let forgiven: Error | null = null;
@@ -36,14 +40,29 @@ export function forgiveCallbackSlips(present: () => SlipHearer | null): void {
   });
 }
 
+/** Hands `hear` the typos in the application's listeners of a request or response. The host's own listeners are older, and have run. */
+export function catchListenerSlips(emitter: EventEmitter, hear: (error: Error) => void): void {
+  const emit = emitter.emit.bind(emitter);
+  emitter.emit = (event: string | symbol, ...values: readonly unknown[]): boolean => {
+    try {
+      return emit(event, ...values);
+    } catch (error) {
+      if (event === "error" || !(error instanceof Error) || !isTypo(error) || placeInApplication(error) === null)
+        throw error;
+      hear(error);
+      return true;
+    }
+  };
+}
+
+const isTypo = (error: NodeJS.ErrnoException): boolean =>
+  SLIPS.some((kind) => error instanceof kind) || error.code === "ERR_HTTP_HEADERS_SENT";
+
 function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolean {
   const { stack = "", code = "", syscall = "" } = error;
-  if (isOfOwnCallback(error))
-    return (
-      SLIPS.some((kind) => error instanceof kind) ||
-      code === "ERR_HTTP_HEADERS_SENT" ||
-      (isRequest && !stack.includes("node:internal/timers"))
-    );
+  if (isOfOwnCallback(error)) return isTypo(error) || (isRequest && !stack.includes("node:internal/timers"));
+  if (isOfOwnTick(error)) return isTypo(error);
+  if (OF_CONNECTING.test(syscall)) return isRequest;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
   return isRequest && OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

@@ -121,6 +121,12 @@ export class PoolCalls {
     });
   }
 
+  /** A listener of these calls' request has thrown. It runs in the context of the connection. */
+  listenerFailed(thrown: Error): void {
+    const listener = { call: OWN_CALLBACK, trace: null, isOwn: false, step: undefined };
+    this.#ownerOf(listener, null).unhandled(Promise.resolve(), thrown);
+  }
+
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
   static apart<Result>(run: () => Result): Result {
     return storage.exit(run);

@@ -432,6 +432,12 @@ export default (async (app, { pool }) => {
     void pool.read(request, () => 1).then(() => save(request));
     return "ok";
   });
+  const typo = (): unknown => (undefined as unknown as { readonly length: number }).length;
+  app.post("/typo-in-tick", () => process.nextTick(typo));
+  app.post("/typo-in-stream", () => void Readable.from(["a"], { objectMode: false }).on("end", typo).resume());
+  app.post("/typo-in-request", (request) => void request.raw.on("end", typo).resume());
+  app.post("/unheard-connection", () => void connect("/nowhere/mail"));
+  app.post("/typo-at-close", async (_request, { raw }) => raw.on("close", typo).statusCode);
   app.post("/raw-success", async (request, { raw }) => {
     void pool.write(request, add("raw success"));
     raw.writeHead(200).end("ok");

@@ -100,3 +100,23 @@ it("the terminal names the route of a failed stream, whose error has no line of 
   const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
   expect(shown).toContain(`a callback failed in the route at ${placeOf("/unheard-stream", "app.post")}`);
 });
+
+it.each([
+  ["/typo-in-tick", "500"],
+  ["/typo-in-stream", "500"],
+  ["/typo-in-request", "500"],
+  ["/typo-at-close", "200"],
+])("a typo in a listener ends no host, and the terminal names its path and line: %s", async (path, status) => {
+  expect(await post(path)).toBe(status);
+  await until(() => logged.length > 0);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toMatch(new RegExp(`^POST ${path}: a callback failed at .*careless-app.ts:\\d+`));
+  expect(await post("/right-results")).toBe("200");
+});
+
+it("a connection that fails without a listener ends no host, and the terminal names its route", async () => {
+  expect(await post("/unheard-connection")).toBe("500");
+  await until(() => logged.length > 0);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`in the route at ${placeOf("/unheard-connection", "connect")}`);
+});
