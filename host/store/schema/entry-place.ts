@@ -16,8 +16,18 @@ export function withEntryPlace(error: unknown, schema: readonly SchemaEntry[]): 
   if (!isHotspareError(error) || error.code !== "HS_SCHEMA_REFUSED") return error;
   const entry = schema.find(({ id }) => id === error.details["id"]);
   const place = entry === undefined ? null : placeOf(entry);
-  if (place === null) return error;
-  return new HotspareError(error.code, error.details, { cause: error.cause, message: `${error.message} (${place})` });
+  const message = `${error.message}${rivalOf(error.message, entry, schema)}${place === null ? "" : ` (${place})`}`;
+  return message === error.message
+    ? error
+    : new HotspareError(error.code, error.details, { cause: error.cause, message });
+}
+
+/** Users do not see which names the entries of Hotspare take, such as `jobTables`. */
+function rivalOf(message: string, entry: SchemaEntry | undefined, schema: readonly SchemaEntry[]): string {
+  const [, name] = /\b(\w+)"? already exists$/.exec(message) ?? [];
+  const creates = new RegExp(String.raw`create (?:table|(?:unique )?index|trigger|view) ${name}\b`, "i");
+  const rival = schema.find((one) => one !== entry && one.id.startsWith("hotspare-") && creates.test(one.sql));
+  return name === undefined || rival === undefined ? "" : `. Hotspare's entry ${rival.id} has that name: rename yours`;
 }
 
 /** Of several objects with that id it takes the one with the SQL. It names no place rather than a doubtful one. */

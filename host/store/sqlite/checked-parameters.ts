@@ -4,6 +4,7 @@
  * In other places it refuses an object, but says neither what it found nor what to pass.
  */
 import { isAnyArrayBuffer, isPromise } from "node:util/types";
+import { isMarkedAsUntransferable } from "node:worker_threads";
 import type { Parameter, Values } from "./db.ts";
 import { placesIn } from "./sql-tokens.ts";
 
@@ -12,6 +13,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   Date: "Pass date.toISOString() or date.getTime()",
   Object: "Pass JSON.stringify(value); named values are for places such as :name, in the first place",
   Array: "Pass JSON.stringify(value), or each of its values by itself with ...values",
+  ArrayBuffer: "Pass the Buffer itself: its `buffer` also holds the bytes of other Buffers",
   Promise: "Is an `await` missing?",
   undefined: "Pass null, or check that the property exists under this name",
 };
@@ -111,7 +113,11 @@ function bound(value: Parameter, at: number): Parameter {
 }
 
 /** Whether SQLite takes it. Node.js also takes a boolean, for 0 or 1. */
-const isValue = (value: unknown): boolean => value !== undefined && typeof value !== "symbol" && !isObject(value);
+const isValue = (value: unknown): boolean =>
+  value !== undefined && typeof value !== "symbol" && !isObject(value) && !isPooled(value);
+
+/** Node.js cuts all small Buffers from one block of memory, and marks that. The row would get other requests' data. */
+const isPooled = (value: unknown): boolean => isAnyArrayBuffer(value) && isMarkedAsUntransferable(value);
 
 const wrongType = (value: unknown, place: number | string): TypeError =>
   Object.assign(new TypeError(misplaced(value, place)), { code: "ERR_INVALID_ARG_TYPE" });

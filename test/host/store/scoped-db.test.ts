@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { dump, errorOf, Replicas, thrownBy, valueOf } from "./replicas.ts";
+import { withEntryPlace } from "../../../host/store/schema/entry-place.ts";
 import { jobTables } from "../../../host/api/public.ts";
 import type { Db, Statement, Row } from "../../../host/store/sqlite/db.ts";
 
@@ -176,6 +177,13 @@ describe("a statement", () => {
     expect(valueOf(only("select ?1 as v", { "?1": 7 }))).toEqual({ v: 7 });
   });
 
+  it("refuses the memory behind a small Buffer, which has the bytes of other requests, too", () => {
+    const stored = replicas.write((db) =>
+      db.prepare("insert into t values (9, ?)").run(Buffer.from("a").buffer as never),
+    );
+    expect(errorOf(stored).message).toContain("Pass the Buffer itself");
+  });
+
   it("accepts named values and bytes of every kind, and stores -0 equally on each host", () => {
     const row = read((db) => db.prepare("select 9 as id, 'z' as v").get()) as unknown as string;
     replicas.write((db) => {
@@ -294,4 +302,16 @@ it.each([
 it("an entry of Hotspare whose table the application has already says whose name must change", () => {
   const schema = [{ id: "old", sql: "create table jobs (id integer primary key)" }, jobTables];
   expect(() => new Replicas(schema)).toThrow(/jobs already exists\. Hotspare needs that name\. Rename yours/);
+});
+
+it("a table of the application whose name an earlier entry of Hotspare has taken names that entry", () => {
+  const schema = [jobTables, { id: "own", sql: "create table jobs (id integer primary key)" }];
+  const open = (): Replicas => {
+    try {
+      return new Replicas(schema);
+    } catch (error) {
+      throw withEntryPlace(error, schema);
+    }
+  };
+  expect(open).toThrow(/jobs already exists\. Hotspare's entry hotspare-jobs-1 has that name/);
 });
