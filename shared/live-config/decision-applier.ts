@@ -105,9 +105,13 @@ export class DecisionApplier {
     const { file, log } = this.#options;
     if (reason === this.#reported) return;
     this.#reported = reason;
+    // The shipped units give nodes no right to write their file, so no further attempt will succeed.
+    const next = /\b(?:EROFS|EACCES)\b/.test(reason)
+      ? "hotspare doctor says what to write there"
+      : "the node will try again";
     log.warn(
       { file, revision, reason },
-      "cannot write the operators' decisions to the configuration file. They are in force, and the node will try again",
+      `cannot write the operators' decisions to the configuration file. They are in force, and ${next}`,
     );
   }
 }

@@ -68,6 +68,11 @@ describe.skipIf(process.getuid?.() !== 0)("a file that root makes belongs to the
     expect(spawnSync(process.execPath, [MAIN, "init", "--yes"], options).status).toBe(0);
     const { stderr } = spawnSync(process.execPath, [MAIN, "restore", "--to", join(closed, "app.db")], options);
     expect(stderr).toMatch(/app\.db: \S+of-root belongs to root .* runs as user 1234\. Name a place/);
+    chmodSync(closed, 0o700);
+    const hidden = join(closed, "inner", "app.db");
+    const said = (...args: string[]): string => spawnSync(process.execPath, [MAIN, ...args], options).stderr;
+    expect(said("restore", "--to", hidden)).toContain("The user of this command may not use that place");
+    expect(said("import", "--schema", hidden)).toContain("The user of this command may not read it");
   });
 
   it("also in a vault in a folder of root", () => {

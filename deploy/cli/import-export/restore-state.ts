@@ -1,6 +1,6 @@
 /** Writes the present or a past state of a pool to a local file or folder, from the vault or a backup. */
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
+import { HotspareError, isDenied, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { Lsn } from "../../../shared/position.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
@@ -121,7 +121,13 @@ async function fetchState(
 }
 
 const failure = (pool: PoolId, error: unknown): HotspareError =>
-  new HotspareError("HS_RESTORE_FAILED", { pool, reason: reasonOf(error) }, { cause: error });
+  new HotspareError(
+    "HS_RESTORE_FAILED",
+    { pool, reason: `${reasonOf(error)}${isDenied(error) ? DENIED : ""}` },
+    { cause: error },
+  );
+
+const DENIED = ". The user of this command may not use that place. Name one to which it may write";
 
 function readTime(text: string, nowMs: number): number {
   const found = readPastTime(text, { nowMs, zone: new Intl.DateTimeFormat().resolvedOptions().timeZone });

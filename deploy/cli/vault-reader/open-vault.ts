@@ -43,8 +43,11 @@ export async function withVault<T>(
     const look = checkVaultIdentity({ vault, directory }, config.vault.id);
     const identity = await withTimeout(look, null, { clock, timeoutMs: PATIENCE_MS });
     if (identity === null) {
-      const [verb, cure] = config.vault.members.length === 0 ? ["does", ""] : ["do", START_MEMBERS];
-      const reason = `${placeLabel(directory)} ${verb} not answer within ${PATIENCE_MS / 1000} s${cure}`;
+      const [label, within] = [placeLabel(directory), `within ${PATIENCE_MS / 1000} s`];
+      const reason =
+        config.vault.members.length === 0
+          ? `${label} does not answer ${within}`
+          : `fewer than two of the ${label} answer ${within}${START_MEMBERS}`;
       throw new HotspareError("HS_VAULT_IO", { action: "read", name: "its identity", reason });
     }
     return await use({ vault, directory, identity });
@@ -54,7 +57,7 @@ export async function withVault<T>(
 }
 
 const START_MEMBERS =
-  ". Two members of the vault must run, also while all hosts are stopped: start them if they do not. If they do, hotspare doctor names the cause, such as another secret";
+  ". Two members of the vault must run, also while all hosts are stopped: start them if they do not. hotspare doctor names the silent ones and the cause, such as another secret";
 
 /** The share may hang, and a command that only adds a remark from it must still end. */
 const GLANCE_MS = 5000;

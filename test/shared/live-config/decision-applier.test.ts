@@ -89,7 +89,7 @@ it.skipIf(process.getuid?.() === 0)("a decision holds, with a log line, when the
   decided.onDecisions(without(FIRST));
   await passUntil(() => said.length > 0);
   expect(runs.at(-1)).not.toContain(FIRST);
-  expect(said).toEqual([NOT_WRITTEN]);
+  expect(said).toEqual([NOT_WRITTEN.replace("the node will try again", "hotspare doctor says what to write there")]);
 });
 
 it("a decision holds, with one log line, while the file is invalid, and is written when it is valid again", async () => {

@@ -6,7 +6,7 @@ import { closeSync, openSync, lstatSync, readSync, realpathSync, statSync } from
 import { DatabaseSync } from "node:sqlite";
 import { basename } from "node:path";
 import { pathToFileURL } from "node:url";
-import { HotspareError, reasonOf } from "../../../../shared/errors.ts";
+import { HotspareError, isDenied, reasonOf } from "../../../../shared/errors.ts";
 import type { PoolId } from "../../../../shared/ids.ts";
 import { missingCollation } from "../../../../host/store/sqlite/sqlite-errors.ts";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
@@ -38,6 +38,9 @@ const NO_DATABASE =
 /** The first bytes of their files. */
 const PACKERS = { gzip: "1f8b", zip: "504b0304", zstd: "28b52ffd", xz: "fd377a585a", bzip2: "425a68" };
 const DUMP = /^\s*(?:--|\/\*|(?:pragma|begin|create|insert|drop)[\s;])/i;
+
+const MAY_NOT_READ =
+  "The user of this command may not read it, or enter its folder. Copy it to a place such as /tmp, or run the command as root";
 
 export class SourceFile {
   readonly file: string;
@@ -124,7 +127,7 @@ export class SourceFile {
         closeSync(fd);
       }
     } catch (error) {
-      throw this.refusal(reasonOf(error), error);
+      throw this.refusal(isDenied(error) ? `${reasonOf(error)}. ${MAY_NOT_READ}` : reasonOf(error), error);
     }
     if (header.toString("latin1", 0, MAGIC.length) !== MAGIC) throw this.refusal(otherKind(header, this.file));
     return header[WRITE_VERSION_AT] === WAL_VERSION;
