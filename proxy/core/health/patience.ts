@@ -37,14 +37,13 @@ export const whileOpening = (before: Patience, pools: number, nowMs: number): Pa
 const LONG_ENTRIES_MS = 1000;
 
 /**
- * Returns whether a host runs long schema entries, or may begin them before its next report. They keep its machine busy, and a
- * wrong verdict throws that work away. A host that serves a pool counts only once it takes another one over.
+ * Returns whether a host may begin long schema entries before its next report. Their start keeps its machine busy, and only a
+ * host that has reported its work gets the time of a takeover. A host that serves a pool counts only once it takes another one over.
  */
 export const isEntering = ({ pools }: HostReport): boolean =>
   pools.some(
-    ({ role, work, entriesMs = 0 }) =>
-      (role === "taking-over" && work !== undefined) ||
-      (entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving))),
+    ({ role, entriesMs = 0 }) =>
+      entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving)),
   );
 
 /** Forgets one mistake for each window in which half of the present time limit would have been enough. */
