@@ -118,10 +118,10 @@ it("lets no write fail while TLS between the nodes is turned on, in the order of
 
   appendFileSync(nodes.config, `tls: { control: ${files}, data: ${files} }\n`);
   await replace(nodes);
-  const others = [...nodes.hosts.keys(), ...nodes.members];
-  await Promise.all(others.map((id) => nodes.signal(id, "SIGTERM")));
+  const hosts = [...nodes.hosts.keys()];
+  for (const ids of [hosts, nodes.members]) await Promise.all(ids.map((id) => nodes.signal(id, "SIGTERM")));
   const before = writers.acknowledged.length;
-  for (const id of others) nodes.start(id);
+  for (const id of [...nodes.members, ...hosts]) nodes.start(id);
   await until(() => writers.acknowledged.length > before + 2);
   await writers.stop();
   await stopLast(nodes);

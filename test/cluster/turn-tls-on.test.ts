@@ -11,7 +11,7 @@ interface Found {
   readonly cause: string | null;
 }
 
-const ALL_AT_ONCE = "reload all proxies, and then restart all hosts and members of the vault at once";
+const IN_ORDER = "reload all proxies, stop all hosts, restart all members of the vault, and start the hosts";
 const PATIENTLY = { everyMs: 500 };
 
 test("the doctor names each restart that TLS needs, also that of members which the operator has forgotten", async () => {
@@ -34,11 +34,11 @@ test("the doctor names each restart that TLS needs, also that of members which t
   appendFileSync(nodes.config, `tls: { control: { cert: "${cert}", key: "${key}", ca: "${ca}" } }\n`);
   await until(() => nodes.ids.every((id) => nodes.log(id).includes("restart this node")));
   await until(async () => JSON.stringify(await nodes.status()).includes("tls.control"));
-  expect(await cures()).toEqual([expect.stringContaining(ALL_AT_ONCE)]);
+  expect(await cures()).toEqual([expect.stringContaining(IN_ORDER)]);
   // With TLS at the admin address, too, the doctor can ask no node.
   const text = readFileSync(nodes.config, "utf8");
   writeFileSync(nodes.config, text.replace("tls: { ", `tls: { admin: { cert: "${cert}", key: "${key}" }, `));
-  expect(await cures()).toEqual([expect.stringContaining(ALL_AT_ONCE)]);
+  expect(await cures()).toEqual([expect.stringContaining(IN_ORDER)]);
   writeFileSync(nodes.config, text);
 
   await restart(nodes.ids);

@@ -155,7 +155,7 @@ function mendHere(kind: Distrust | null | undefined, strangers: readonly MemberS
         return `renew the files of tls.control for ${strangers.map(({ id }) => id).join(" and ")}. If they are valid, check the clock and the CA of ${here}`;
       return `check the clock, the CA and the certificate of ${here} first, then those of the members`;
     default:
-      return `if tls.control was added or removed, restart the member of the vault on each machine, such as hotspare-member@${first?.id}. Otherwise check that tls.control in the configuration of ${here} is the same as on the other machines`;
+      return `if tls.control was added or removed, follow docs/tls.md: when no host runs without that change, restart the member of the vault on each machine, such as hotspare-member@${first?.id}. Otherwise check that tls.control in the configuration of ${here} is the same as on the other machines`;
   }
 }
 

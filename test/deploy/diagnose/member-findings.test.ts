@@ -157,7 +157,7 @@ describe("the doctor, about the members of the vault", () => {
     ],
     [
       "it closed the connection without an answer. Check that tls.control is the same on both machines",
-      "if tls.control was added or removed, restart the member of the vault on each machine, such as hotspare-member@host-a. Otherwise check that tls.control in the configuration of this machine is the same as on the other machines",
+      "if tls.control was added or removed, follow docs/tls.md: when no host runs without that change, restart the member of the vault on each machine, such as hotspare-member@host-a. Otherwise check that tls.control in the configuration of this machine is the same as on the other machines",
     ],
   ])("looks for the cause on this machine if most members do not talk to it: %s", (problem, mend) => {
     const members = [

@@ -167,8 +167,11 @@ function switchOfTls(facts: DoctorFacts, { proxies }: JudgedView): FindingLine |
     told.length > 0
       ? `tls.control was changed in the file, and these still run without that change: ${names.join(", ")}`
       : `tls.control is ${config.tls.control === null ? "off" : "on"} in this file, and not in the nodes that run: ${names.join(", ")}`;
-  const all = config.vault.members.length === 0 ? "hosts" : "hosts and members of the vault";
-  const mend = `if that is meant, give the file of each machine the same change, reload all proxies, and then restart all ${all} at once; see docs/tls.md. A node that restarts alone is shut out. Otherwise correct this file`;
+  const rest =
+    config.vault.members.length === 0
+      ? "and then restart all hosts at once"
+      : "stop all hosts, restart all members of the vault, and start the hosts";
+  const mend = `if that is meant, give the file of each machine the same change, reload all proxies, ${rest}; see docs/tls.md. A node that restarts alone is shut out. Otherwise correct this file`;
   return lastingError(SUBJECT, text, mend, { states: [trouble.configuration, trouble.tlsSwitch] });
 }
 
