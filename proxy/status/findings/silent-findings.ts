@@ -45,10 +45,12 @@ function refusedBy(proxies: JudgedView["proxies"], self: string): Finding {
   const [first] = proxies;
   const where = proxies.length > 1 ? ` The cause is probably on the machine of ${self}.` : "";
   const compare = step("Compare the secret, the certificates and the clocks of these machines.", "", "hotspare doctor");
+  const detail = `${first?.reason}.${where}`;
+  // Either side may have rejected the other's certificate, and hosts may do the same.
+  if (/certificate/i.test(first?.reason ?? ""))
+    return warn(`A certificate keeps ${self} from reaching ${namesOf(proxies)}.`, detail, compare);
   const headline = `${namesOf(proxies)} ${proxies.length === 1 ? "rejects" : "reject"} the messages of ${self}.`;
-  // Hosts may reject the same certificate.
-  const served = /certificate/i.test(first?.reason ?? "") ? "" : " Clients are served meanwhile.";
-  return warn(headline, `${first?.reason}.${where}${served}`, compare);
+  return warn(headline, `${detail} Clients are served meanwhile.`, compare);
 }
 
 const isMinority = (proxies: JudgedView["proxies"]): boolean => {

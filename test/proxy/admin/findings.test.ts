@@ -402,6 +402,10 @@ describe("the status page begins with", () => {
       .map((proxy) => ({ ...proxy, id: parseNodeId("proxy-9"), health: "down" as const }));
     const headlines = findings({ ...status, proxies: [...status.proxies, ...silent] }).map(({ headline }) => headline);
     expect(headlines).toEqual(["Nodes reject a certificate.", "proxy-9 does not answer."]);
+    const rejected = silent.map((proxy) => ({ ...proxy, reason: "certificate has expired" }));
+    const [, finding] = findings({ ...status, proxies: [...status.proxies, ...rejected] });
+    expect(finding?.headline).toBe(`A certificate keeps ${status.self} from reaching proxy-9.`);
+    expect(finding?.detail).not.toContain("Clients are served");
   });
 
   test("the maintenance that prevents a takeover, and how to end it", () => {
