@@ -167,6 +167,7 @@ function buildReplica(
       schema: app.schema.map(({ id }) => id),
       listIntervalMs: Math.max(intervals.listIntervalMs, dependencies.pollMs),
       asksOthers: isBucket(vaultPlace),
+      hearsOfRecords: isOnMembers(vaultPlace),
       // A bucket is always slow, and seldom listed.
       yields: intervals.yields && !isBucket(vaultPlace),
       ...reloadableSettingsOf(dependencies, config),

@@ -14,6 +14,7 @@ import {
   parseNumber,
   recordFolder,
   recordName,
+  recordsFrom,
   shardFolder,
   shardOf,
   type VaultFolder,
@@ -61,8 +62,12 @@ export class JournalReader {
    */
   async list(from: Slot, applied: Slot | null = null): Promise<JournalListing> {
     const first = shardOf(from);
-    const folders = [journalFolder(this.#pool), shardFolder(this.#pool, first), checkpointsFolder(this.#pool)];
-    const [allShards = [], firstNames = [], checkpointNames = []] = await listAll(this.#vault, folders);
+    const parts = [
+      { folder: journalFolder(this.#pool) },
+      recordsFrom(this.#pool, from),
+      { folder: checkpointsFolder(this.#pool) },
+    ];
+    const [allShards = [], firstNames = [], checkpointNames = []] = await listAll(this.#vault, parts);
     const shards = numbers(allShards).filter((shard) => shard >= first);
     const names = shards.includes(first) ? [...firstNames] : [];
     const others = shards.filter((shard) => shard !== first);
@@ -82,37 +87,39 @@ export class JournalReader {
 
   /**
    * Lists a journal in which `applied` was the last record. If its folder shows that record and none after it, there is
-   * no news, and the other folders need no listing. Otherwise, and from time to time anyway, it lists everything. Where
-   * a listing costs money, the other hosts are asked first. @throws {HotspareError} HS_VAULT_IO
+   * no news, and the other folders need no listing. From time to time it lists everything anyway. Where a listing costs
+   * money, the other hosts are asked first. @throws {HotspareError} HS_VAULT_IO
    */
   async listQuiet(applied: Slot): Promise<JournalListing> {
     if (this.#ask !== null && this.#answers < ANSWERS_PER_LISTING) {
       this.#answers += 1;
       const answer = await this.#ask(applied);
       if (answer === "none") return { slots: [applied], checkpoints: [] };
-      if (answer === "news") return await this.#listNext(applied);
+      if (answer === "news") return await this.#completeNews(applied, await this.#slotsFrom(applied));
     }
     this.#answers = 0;
-    const isLastOfFolder = shardOf(nextSlot(applied)) !== shardOf(applied);
-    if (isLastOfFolder || this.#listingsSinceSync >= LISTINGS_PER_SYNC) return await this.list(applied, applied);
-    const names = await this.#vault.list(recordFolder(this.#pool, applied));
-    const slots = numbers(names).filter((at) => at >= applied);
-    if (slots.length !== 1 || slots[0] !== applied) return await this.list(applied, applied);
+    if (isLastOfFolder(applied) || this.#listingsSinceSync >= LISTINGS_PER_SYNC)
+      return await this.list(applied, applied);
+    const slots = await this.#slotsFrom(applied);
+    if (slots.length !== 1 || slots[0] !== applied) return await this.#completeNews(applied, slots);
     this.#listingsSinceSync += 1;
     return { slots: [applied], checkpoints: [] };
   }
 
+  async #slotsFrom(applied: Slot): Promise<readonly Slot[]> {
+    const [names = []] = await listAll(this.#vault, [recordsFrom(this.#pool, applied)]);
+    return numbers(names).map((at) => slot(at));
+  }
+
   /**
-   * Lists the folder of `applied` and the checkpoints, in that order. If the next record is there, no other folder says
-   * more about it.
+   * Adds the checkpoints to the slots that the folder of `applied` has just shown. If the next record is among them, and the
+   * folder is not full, no other folder says more about it.
    */
-  async #listNext(applied: Slot): Promise<JournalListing> {
-    const names = await this.#vault.list(recordFolder(this.#pool, applied));
-    const slots = numbers(names).filter((at) => at >= applied);
-    if (!slots.includes(nextSlot(applied))) return await this.list(applied, applied);
+  async #completeNews(applied: Slot, slots: readonly Slot[]): Promise<JournalListing> {
+    if (!slots.includes(nextSlot(applied)) || slots.some(isLastOfFolder)) return await this.list(applied, applied);
     const checkpoints = checkpointSlots(await this.#vault.list(checkpointsFolder(this.#pool)));
     await this.#sync([shardOf(applied)]);
-    return { slots: slots.map((at) => slot(at)), checkpoints };
+    return { slots, checkpoints };
   }
 
   /** Reads the records `from` to `to` in order, up to the first that is missing or invalid. */
@@ -158,6 +165,8 @@ export class JournalReader {
     this.#listingsSinceSync = 0;
   }
 }
+
+const isLastOfFolder = (at: Slot): boolean => shardOf(nextSlot(at)) !== shardOf(at);
 
 const checkpointSlots = (names: readonly string[]): readonly Slot[] =>
   names.flatMap((name) => parseManifestName(name)?.slot ?? []).toSorted((a, b) => a - b);

@@ -59,6 +59,11 @@ export const shardFolder = (pool: PoolId, shard: number): VaultFolder =>
   `${journalFolder(pool)}/${pad(shard)}` as VaultFolder;
 export const recordFolder = (pool: PoolId, at: Slot): VaultFolder => shardFolder(pool, shardOf(at));
 export const recordName = (pool: PoolId, at: Slot): VaultName => `${recordFolder(pool, at)}/${pad(at)}` as VaultName;
+/** The record at a slot, and the later ones of its folder. */
+export const recordsFrom = (pool: PoolId, at: Slot): { readonly folder: VaultFolder; readonly from: string } => ({
+  folder: recordFolder(pool, at),
+  from: pad(at),
+});
 
 export const checkpointsFolder = (pool: PoolId): VaultFolder => `pools/${pool}/checkpoints` as VaultFolder;
 export const checkpointImageName = (pool: PoolId, at: Slot, stateHash: Sha256): VaultName =>

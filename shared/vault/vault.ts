@@ -41,6 +41,13 @@ export interface PutOptions {
   readonly isSole?: boolean;
 }
 
+/** The names in a folder that do not sort before `from`. */
+export interface FolderPart {
+  readonly folder: VaultFolder;
+  /** Default: all names. */
+  readonly from?: string | undefined;
+}
+
 export interface Range {
   /** Offset of the first byte. */
   readonly offset: number;
@@ -68,14 +75,17 @@ export interface Vault {
    */
   get(name: VaultName, range: Range): Promise<Buffer | null>;
 
-  /** Returns the names directly in `folder`, sorted; empty if the folder is absent. Never uses a cache of ours. */
-  list(folder: VaultFolder): Promise<readonly string[]>;
+  /**
+   * Returns the names directly in `folder`, sorted; empty if the folder is absent. Never uses a cache of ours.
+   * @param from the caller needs no name that sorts before this one, so the vault may leave those out
+   */
+  list(folder: VaultFolder, from?: string): Promise<readonly string[]>;
 
   /**
    * Lists folders one after the other, in this order. Only a vault behind a thread has it, to save messages: call
    * `listAll` in `list-all.ts`, which works for every vault.
    */
-  readonly listAll?: (folders: readonly VaultFolder[]) => Promise<readonly (readonly string[])[]>;
+  readonly listAll?: (parts: readonly FolderPart[]) => Promise<readonly (readonly string[])[]>;
 
   /** Makes the names durable that `list` or `get` showed in `folder`, through a new descriptor. The folder may be absent. */
   sync(folder: VaultFolder): Promise<void>;

@@ -131,9 +131,12 @@ const nextListingMs = (state: ReplicaState, now: number): number =>
     ? now + state.settings.listIntervalMs
     : nextMomentMs(now, QUIET_INTERVAL_MS);
 
-/** One of many pools looks seldom anyway. It does so together with the others, because they then share one request. */
+/**
+ * One of many pools looks seldom anyway. It does so together with the others, because they then share one request. A standby
+ * that hears of each record needs only one early look, for a record of which it heard while it listed.
+ */
 const hasNoNews = ({ quietListings, settings }: ReplicaState): boolean =>
-  quietListings >= (settings.yields === true ? 1 : QUIET_LISTINGS);
+  quietListings >= (settings.yields === true || settings.hearsOfRecords === true ? 1 : QUIET_LISTINGS);
 
 /** Retention has deleted the next record: only a checkpoint beyond it helps. */
 function onLate(state: ReplicaState, tries: number): ReplicaStep {
@@ -320,7 +323,9 @@ function list(state: ReplicaState, tries: number, how: "usual" | "full" = "usual
 }
 
 const isQuiet = (state: ReplicaState): boolean =>
-  state.applied !== null && state.alarm === null && (hasNoNews(state) || state.settings.asksOthers === true);
+  state.applied !== null &&
+  state.alarm === null &&
+  (hasNoNews(state) || state.settings.asksOthers === true || state.settings.hearsOfRecords === true);
 
 function read(state: ReplicaState, found: TimedListing, from: Slot, to: Slot, tries: number): ReplicaStep {
   return act(

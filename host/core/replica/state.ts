@@ -36,6 +36,8 @@ export interface ReplicaSettings {
   readonly listIntervalMs: number;
   /** Whether the other hosts are asked for news before a listing, because that costs money. Default: they are not. */
   readonly asksOthers?: boolean;
+  /** Whether the vault reports each new record, as members do. Default: it may miss those of other machines. */
+  readonly hearsOfRecords?: boolean;
   /** Whether a slow listing without news delays the next one. Default: it does not. */
   readonly yields?: boolean;
   readonly rejoin: "auto" | "manual";

@@ -61,8 +61,8 @@ export class EncryptedVault implements ClearVault {
     return this.#reader.get(name, range);
   }
 
-  list(folder: VaultFolder): Promise<readonly string[]> {
-    return this.#reader.list(folder);
+  list(folder: VaultFolder, from?: string): Promise<readonly string[]> {
+    return this.#reader.list(folder, from);
   }
 
   sync(folder: VaultFolder): Promise<void> {

@@ -44,9 +44,9 @@ export class SealedReader implements Readable {
     return range.offset === 0 ? await this.#readFirst(name, range) : await this.#readLater(name, range);
   }
 
-  async list(folder: VaultFolder): Promise<readonly string[]> {
+  async list(folder: VaultFolder, from?: string): Promise<readonly string[]> {
     await this.#keys.check();
-    return await this.#vault.list(folder);
+    return await this.#vault.list(folder, from);
   }
 
   /** Needs one call of the vault below: header and first chunks lie beside each other. */

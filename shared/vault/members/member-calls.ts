@@ -64,9 +64,9 @@ export interface MemberCalls {
   /** Says that a majority has accepted the value. */
   decide: { readonly asked: Named & { readonly value: string }; readonly told: Done };
   read: { readonly asked: Named; readonly told: ToldVote };
-  /** A member may list only the first folders, if they have many names. */
+  /** A member may list only the first folders, if they have many names. `from` has for each the first name that counts. */
   list: {
-    readonly asked: { readonly folders: readonly string[] };
+    readonly asked: { readonly folders: readonly string[]; readonly from?: readonly string[] };
     readonly told: { readonly listed: readonly Leaves[] };
   };
   remove: { readonly asked: Named; readonly told: Done };
@@ -171,7 +171,10 @@ const READERS: { readonly [Call in MemberCall]: (asked: Fields) => Asked<Call> }
   accept: proposalIn,
   decide: (asked) => ({ ...nameIn(asked), value: valueIn(asked) }),
   read: nameIn,
-  list: ({ folders }) => ({ folders: listOf(folders, "folders").map((name) => nameIn({ name }).name) }),
+  list: ({ folders, from = [] }) => ({
+    folders: listOf(folders, "folders").map((name) => nameIn({ name }).name),
+    from: listOf(from, "from").map((leaf) => textOf(leaf, "from", /^/)),
+  }),
   remove: nameIn,
   keep: (asked) => ({ ...nameIn(asked), version: wholeOf(asked["version"], "version") }),
   kept: nameIn,

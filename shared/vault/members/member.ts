@@ -256,7 +256,7 @@ export class Member {
       case "read":
         return this.#tellWhole(request.asked.name, true);
       case "list":
-        return { answer: this.#store.leaves(request.asked.folders) };
+        return { answer: this.#store.leaves(request.asked) };
       case "remove":
         return { answer: { isOk: this.#remove(request.asked.name) } };
       case "keep":

@@ -10,7 +10,7 @@ import { assert, HotspareError, isHotspareError } from "../../errors.ts";
 import type { Random } from "../../random.ts";
 import { GatheredCalls } from "../../runtime/gathered-calls.ts";
 import { hostsFolder, type VaultFolder, type VaultName } from "../layout.ts";
-import type { Content, Pieces, PutOptions, PutResult, Range, Space, Vault } from "../vault.ts";
+import type { Content, FolderPart, Pieces, PutOptions, PutResult, Range, Space, Vault } from "../vault.ts";
 import { folderOf, vaultPath } from "../vault-path.ts";
 import type { Leaves, ToldVote } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
@@ -55,7 +55,7 @@ export class MembersVault implements Vault {
   readonly #versions = new Map<string, number>();
   readonly #listings = new GatheredCalls(
     () => Promise.resolve(),
-    (folders: readonly VaultFolder[]) => this.#listEach(folders),
+    (parts: readonly FolderPart[]) => this.#listEach(parts),
   );
 
   constructor({ members, clock, random }: MembersVaultOptions) {
@@ -101,10 +101,10 @@ export class MembersVault implements Vault {
   }
 
   /** Returns the names that are decided. An open one is decided first. */
-  async list(folder: VaultFolder): Promise<readonly string[]> {
+  async list(folder: VaultFolder, from?: string): Promise<readonly string[]> {
     vaultPath(folder);
     if (await this.#quorum.isNew()) return [];
-    const heard = await this.#listings.ask(folder);
+    const heard = await this.#listings.ask({ folder, from });
     if (heard.length < MAJORITY) throw this.#fault("list", folder);
     const sure = new Set(heard.flatMap((leaves) => leaves.sure));
     const open = new Set(heard.flatMap((leaves) => leaves.open).filter((leaf) => !sure.has(leaf)));
@@ -119,12 +119,13 @@ export class MembersVault implements Vault {
   }
 
   /** Returns for each folder what a majority has there, or nothing if no majority answers. */
-  async #listEach(folders: readonly VaultFolder[]): Promise<readonly (readonly Leaves[])[]> {
-    const heard = await this.#quorum.askMajority({ call: "list", asked: { folders } });
-    if (heard === null) return folders.map(() => []);
+  async #listEach(parts: readonly FolderPart[]): Promise<readonly (readonly Leaves[])[]> {
+    const asked = { folders: parts.map(({ folder }) => folder), from: parts.map(({ from = "" }) => from) };
+    const heard = await this.#quorum.askMajority({ call: "list", asked });
+    if (heard === null) return parts.map(() => []);
     const count = Math.max(1, Math.min(...heard.map(({ told }) => told.listed.length)));
-    const first = folders.slice(0, count).map((_, at) => heard.flatMap(({ told }) => told.listed[at] ?? []));
-    return count < folders.length ? [...first, ...(await this.#listEach(folders.slice(count)))] : first;
+    const first = parts.slice(0, count).map((_, at) => heard.flatMap(({ told }) => told.listed[at] ?? []));
+    return count < parts.length ? [...first, ...(await this.#listEach(parts.slice(count)))] : first;
   }
 
   /** What `get` and `list` show is on the disks of a majority already. */

@@ -7,7 +7,7 @@
 import { assert } from "../../errors.ts";
 import type { DirectoryIo } from "../directory/directory-io.ts";
 import { folderOf } from "../vault-path.ts";
-import type { Leaves, Told, ToldVote } from "./member-calls.ts";
+import type { Asked, Leaves, Told, ToldVote } from "./member-calls.ts";
 import { NO_VOTE, type Ballot, type Vote } from "./register.ts";
 import { DamagedLog, SegmentLog, type Place } from "./segment-log.ts";
 
@@ -135,23 +135,30 @@ export class VoteStore {
     return place === null ? Buffer.alloc(0) : this.#log.read(place);
   }
 
-  /** Names with a value in `folder`, and the folders there. */
-  list(folder: string): {
+  /** Names with a value in `folder` that do not sort before `from`, and the folders there. */
+  list(
+    folder: string,
+    from = "",
+  ): {
     readonly votes: readonly (readonly [leaf: string, vote: StoredVote])[];
     readonly others: readonly string[];
   } {
     const found = this.#folders.get(folder);
-    const votes = [...(found?.votes ?? [])].filter(([, { accepted }]) => accepted !== null);
+    const votes: (readonly [string, StoredVote])[] = [];
+    // A standby asks for the last few of thousands of records, so no array is made for the others.
+    found?.votes.forEach((vote, leaf) => {
+      if (leaf >= from && vote.accepted !== null) votes.push([leaf, vote]);
+    });
     const kept = [...this.#kept.keys()].filter((name) => folderOf(name) === folder).map(leafOf);
     return { votes, others: [...(found?.folders ?? []), ...kept] };
   }
 
   /** As `list`, for the answer of a member. Lists the first folder, and further ones while the answer is small. */
-  leaves(folders: readonly string[]): Told<"list"> {
+  leaves({ folders, from = [] }: Asked<"list">): Told<"list"> {
     const listed: Leaves[] = [];
     let names = 0;
-    for (const folder of folders) {
-      const { votes, others } = this.list(folder);
+    for (const [at, folder] of folders.entries()) {
+      const { votes, others } = this.list(folder, from[at]);
       names += votes.length + others.length;
       if (listed.length > 0 && names > MAX_LISTED) break;
       const leaves = (isDecided: boolean): string[] =>

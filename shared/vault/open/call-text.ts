@@ -1,5 +1,5 @@
 /** What a call of a vault does, in the words of HS_VAULT_IO: "The vault failed to {action} {name}". */
-import type { VaultCall, VaultRequest } from "./vault-thread-messages.ts";
+import type { FolderSeries, VaultCall, VaultRequest } from "./vault-thread-messages.ts";
 
 const ACTIONS: Readonly<Record<VaultCall, string>> = {
   put: "write",
@@ -18,10 +18,12 @@ export const callText = (request: VaultRequest): { readonly action: string; read
   name: nameOf(request),
 });
 
+export const foldersText = (parts: FolderSeries): string => parts.map(({ folder }) => folder).join(", ");
+
 function nameOf(request: VaultRequest): string {
   if ("name" in request) return request.name;
   if ("folder" in request) return request.folder;
-  if ("series" in request) return request.series.flat().join(", ");
+  if ("series" in request) return foldersText(request.series.flat());
   if (request.call === "space") return "its free space";
   return request.call === "fileSystem" ? "its file system" : "its temporary files";
 }

@@ -111,8 +111,8 @@ export class ThreadedVault implements Vault {
     return bytes === null ? null : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   }
 
-  async list(folder: VaultFolder): Promise<readonly string[]> {
-    const [names = []] = await this.listAll([folder]);
+  async list(folder: VaultFolder, from?: string): Promise<readonly string[]> {
+    const [names = []] = await this.listAll([{ folder, from }]);
     return names;
   }
 

@@ -3,7 +3,7 @@ import type { ThreadError } from "../../runtime/threads/thread-error.ts";
 import type { ThreadCancel, ThreadRequest, ThreadResponse } from "../../runtime/threads/thread-requests.ts";
 import type { FileSystem } from "../mount.ts";
 import type { VaultFolder, VaultName } from "../layout.ts";
-import type { Content, PutOptions, PutResult, Range, Space } from "../vault.ts";
+import type { Content, FolderPart, PutOptions, PutResult, Range, Space } from "../vault.ts";
 
 /** The arguments of the thread. */
 export interface VaultThreadData {
@@ -56,6 +56,6 @@ export type PackedPut =
   | { readonly type: Failed; readonly error: ThreadError };
 
 /** Folders that must be listed one after the other. */
-export type FolderSeries = readonly VaultFolder[];
+export type FolderSeries = readonly FolderPart[];
 
 export type SeriesListing = { readonly names: readonly (readonly string[])[] } | { readonly error: ThreadError };

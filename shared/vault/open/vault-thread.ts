@@ -12,7 +12,7 @@ import { serializeError } from "../../runtime/threads/thread-error.ts";
 import { ThreadResponder } from "../../runtime/threads/thread-requests.ts";
 import { fileSystemOf } from "../mount.ts";
 import { listAll } from "../list-all.ts";
-import { callText } from "./call-text.ts";
+import { callText, foldersText } from "./call-text.ts";
 import { openVault } from "./open-vault.ts";
 import type {
   FolderSeries,
@@ -107,7 +107,7 @@ async function listSeries(folders: FolderSeries): Promise<SeriesListing> {
     return { names: await listAll(vault, folders) };
   } catch (error) {
     return {
-      error: serializeError(error, { code: "HS_VAULT_IO", details: { action: "list", name: folders.join(", ") } }),
+      error: serializeError(error, { code: "HS_VAULT_IO", details: { action: "list", name: foldersText(folders) } }),
     };
   }
 }

@@ -69,7 +69,7 @@ describe("a listing of the journal", () => {
     expect(await syncs(1)).toBe(2);
   });
 
-  test("reads one folder while nothing is new, all folders now and then, and everything at once with news", async () => {
+  test("reads one folder while nothing is new, all folders now and then, and the checkpoints too with news", async () => {
     const listed = async (looks: number): Promise<number> => {
       vault.calls.length = 0;
       for (let look = 0; look < looks; look += 1) expect((await reader.listQuiet(slot(21))).slots).toEqual([21]);
@@ -80,7 +80,16 @@ describe("a listing of the journal", () => {
     expect(await listed(1)).toBe(3);
     await put(manifest(9));
     await put(recordName(POOL, slot(22)));
+    vault.calls.length = 0;
     expect(await reader.listQuiet(slot(21))).toEqual({ slots: [21, 22], checkpoints: [9] });
+    expect(vault.calls.filter((call) => call.startsWith("list"))).toHaveLength(2);
+  });
+
+  test("shows a standby that is far behind the records beyond a full folder, so that it does not count as caught up", async () => {
+    const slots = [SHARD_SLOTS - 2, SHARD_SLOTS - 1, SHARD_SLOTS];
+    await reader.list(slot(21), slot(21));
+    for (const at of [SHARD_SLOTS - 3, ...slots]) await put(recordName(POOL, slot(at)));
+    expect((await reader.listQuiet(slot(SHARD_SLOTS - 3))).slots).toEqual([SHARD_SLOTS - 3, ...slots]);
   });
 
   test("shows in a quiet journal that the last record is gone, and a record in the next folder", async () => {

@@ -99,6 +99,17 @@ describe("a standby that follows the journal", () => {
     expect(nextTickAtMs(script.state) % 500).toBe(0);
   });
 
+  test("that hears of each record lists one folder, and looks early only once after a record", () => {
+    const script = PoolScript.standby(headAt(history(2), 2), { hearsOfRecords: true, listIntervalMs: 100 });
+    const gapsMs = Array.from({ length: 4 }, () => {
+      script.tick(Math.max(0, nextTickAtMs(script.state) - script.now));
+      expect(script.asked("list")).toMatchObject({ isQuiet: true });
+      script.listed([2]);
+      return nextTickAtMs(script.state) - script.now;
+    });
+    expect([gapsMs[0], gapsMs[2], gapsMs[3]]).toEqual([100, 500, 500]);
+  });
+
   test("in a bucket may ask other hosts before a listing, but never when the vault itself must settle a doubt", () => {
     const chain = history(2);
     const fence = chain.fence("host-c");

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import type { NodeId, PoolId } from "../../../../shared/ids.ts";
 import { slot } from "../../../../shared/position.ts";
-import { recordFolder, recordName, type VaultName } from "../../../../shared/vault/layout.ts";
+import { recordFolder, recordName, recordsFrom, type VaultName } from "../../../../shared/vault/layout.ts";
 import type { Configuration } from "../../../../shared/vault/members/member-calls.ts";
 import { FAST } from "../../../../shared/vault/members/register.ts";
 import { formVault } from "../../../../shared/vault/members/form-vault.ts";
@@ -57,6 +57,17 @@ describe("a vault on the disks of three members", () => {
     for (const [index, id] of members.ids.entries())
       expect(await members.open().get(record(index), WHOLE)).toEqual(bytes(`without ${id}`));
     expect(await vault.list(recordFolder(pool, slot(0)))).toHaveLength(3);
+  });
+
+  test("members send a standby only the names from its last record on, also beside a listing of the whole folder", async () => {
+    const vault = (await start()).open();
+    for (const at of [1, 2, 3, 4]) await vault.put(record(at), bytes("x"), { isSole: true });
+    const { folder, from } = recordsFrom(pool, slot(3));
+    const [last, all] = await Promise.all([vault.list(folder, from), vault.list(folder)]);
+    expect([last.map(Number), all.map(Number)]).toEqual([
+      [3, 4],
+      [1, 2, 3, 4],
+    ]);
   });
 
   test("members learn from the first reader what is decided, if the writer died before it could say so", async () => {
