@@ -13,7 +13,6 @@ import type { FastifyReply, FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import { lsn, type Lsn } from "../../shared/position.ts";
 import { unseen } from "../../shared/runtime/application-place.ts";
-import { catchListenerSlips } from "../../shared/runtime/callback-slips.ts";
 import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { LeavingAnswer } from "./calls/leaving-answer.ts";
@@ -132,8 +131,7 @@ export class RequestScope {
     this.calls.forgives = isOfUser;
     if (!isOfUser) return;
     catchPipedErrors(this.#reply.raw, (error) => this.failRaw(error));
-    for (const raw of [this.#request.raw, this.#reply.raw])
-      catchListenerSlips(raw, (error) => this.calls.listenerFailed(error));
+    for (const raw of [this.#request.raw, this.#reply.raw]) this.calls.forgiveListeners(raw);
     // A link may log a client in, and its refusal is often a redirect.
     if (SAFE_METHODS.has(this.#request.method)) this.answer.watch(() => this.#reply.statusCode >= 300);
     else this.answer.watch(() => !this.#hasReturned && this.calls.haveEnded);

@@ -10,6 +10,12 @@ interface SlipHearer {
   readonly hear: (error: Error) => void;
 }
 
+interface ListenerGuard {
+  /** Runs the listeners in a context by which the failure of an `async` one is known later. */
+  readonly around: (emit: () => boolean) => boolean;
+  readonly hear: (error: Error) => void;
+}
+
 const SLIPS = [TypeError, ReferenceError, RangeError, SyntaxError];
 /** A client may cause these with a name. Another host would do no better. */
 const OF_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|ENOTEMPTY|ENAMETOOLONG)$/;
@@ -41,11 +47,11 @@ export function forgiveCallbackSlips(present: () => SlipHearer | null): void {
 }
 
 /** Hands `hear` the typos in the application's listeners of a request or response. The host's own listeners are older, and have run. */
-export function catchListenerSlips(emitter: EventEmitter, hear: (error: Error) => void): void {
+export function catchListenerSlips(emitter: EventEmitter, { around, hear }: ListenerGuard): void {
   const emit = emitter.emit.bind(emitter);
   emitter.emit = (event: string | symbol, ...values: readonly unknown[]): boolean => {
     try {
-      return emit(event, ...values);
+      return around(() => emit(event, ...values));
     } catch (error) {
       if (event === "error" || !(error instanceof Error) || !isTypo(error) || placeInApplication(error) === null)
         throw error;

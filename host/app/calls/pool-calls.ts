@@ -3,9 +3,10 @@
  * without anybody who handles that: both as if the application had not forgotten an `await`.
  */
 import { AsyncLocalStorage } from "node:async_hooks";
+import type { EventEmitter } from "node:events";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { noteCaller, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
-import { forgiveCallbackSlips } from "../../../shared/runtime/callback-slips.ts";
+import { catchListenerSlips, forgiveCallbackSlips } from "../../../shared/runtime/callback-slips.ts";
 import { forgiveOwnErrors, noteFailure, type FailureOwner } from "./unhandled-failures.ts";
 
 /** A call that was not awaited. */
@@ -68,6 +69,8 @@ const MAX_ROUNDS = 100;
 const MAX_CHECKS = 16;
 
 const storage = new AsyncLocalStorage<PoolCalls>();
+/** Listeners of a request run in the context of its connection. Their failures belong to the request, and their calls do not. */
+const listening = new AsyncLocalStorage<PoolCalls>();
 const steps = new AsyncLocalStorage<StepErrors>();
 
 export class PoolCalls {
@@ -105,7 +108,7 @@ export class PoolCalls {
 
   /** A helper without `await` may throw an error of its own, before or after its write. */
   static readonly #presentOwner = (call = OWN_CODE): FailureOwner | undefined => {
-    const calls = storage.getStore();
+    const calls = storage.getStore() ?? listening.getStore();
     if (calls?.forgives !== true) return undefined;
     return calls.#ownerOf({ call, trace: null, isOwn: false, step: steps.getStore() }, null);
   };
@@ -121,15 +124,18 @@ export class PoolCalls {
     });
   }
 
-  /** A listener of these calls' request has thrown. It runs in the context of the connection. */
-  listenerFailed(thrown: Error): void {
+  /** From now on a slip in a listener of `emitter` fails the request of these calls. */
+  forgiveListeners(emitter: EventEmitter): void {
     const listener = { call: OWN_CALLBACK, trace: null, isOwn: false, step: undefined };
-    this.#ownerOf(listener, null).unhandled(Promise.resolve(), thrown);
+    catchListenerSlips(emitter, {
+      around: (emit) => listening.run(this, emit),
+      hear: (thrown) => this.#ownerOf(listener, null).unhandled(Promise.resolve(), thrown),
+    });
   }
 
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
   static apart<Result>(run: () => Result): Result {
-    return storage.exit(run);
+    return listening.exit(() => storage.exit(run));
   }
 
   /** Method and path; `null`: the calls are not those of a request. */

@@ -433,9 +433,13 @@ export default (async (app, { pool }) => {
     return "ok";
   });
   const typo = (): unknown => (undefined as unknown as { readonly length: number }).length;
+  const lateTypo = async (): Promise<unknown> => (await Promise.resolve(typo))();
   app.post("/typo-in-tick", () => process.nextTick(typo));
   app.post("/typo-in-stream", () => void Readable.from(["a"], { objectMode: false }).on("end", typo).resume());
   app.post("/typo-in-request", (request) => void request.raw.on("end", typo).resume());
+  app.post("/typo-after-client", (_request, reply) => {
+    reply.hijack().raw.on("close", lateTypo).writeHead(200).write("begun");
+  });
   app.post("/unheard-connection", () => void connect("/nowhere/mail"));
   app.post("/typo-at-close", async (_request, { raw }) => raw.on("close", typo).statusCode);
   app.post("/raw-success", async (request, { raw }) => {

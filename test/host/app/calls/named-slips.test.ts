@@ -114,6 +114,16 @@ it.each([
   expect(await post("/right-results")).toBe("200");
 });
 
+it("a typo in an async listener ends no host when the client leaves, and the terminal names its line", async () => {
+  const client = new AbortController();
+  await fetch(`${careless.address}/typo-after-client`, { method: "POST", signal: client.signal });
+  client.abort();
+  await until(() => logged.length > 0 || careless.host.exitCode !== null);
+  expect(await post("/right-results")).toBe("200");
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toMatch(/^POST \/typo-after-client: an async function .*careless-app.ts:\d+/);
+});
+
 it("a connection that fails without a listener ends no host, and the terminal names its route", async () => {
   expect(await post("/unheard-connection")).toBe("500");
   await until(() => logged.length > 0);
