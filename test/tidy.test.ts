@@ -162,6 +162,13 @@ describe("the source", () => {
     expect(long.map(({ path, text }) => `${path}: ${text.split("\n").length - 1} lines`)).toEqual([]);
   });
 
+  it("imports no value from node:http, which would load a second HTTP client into each thread: use node-http.ts", () => {
+    const importing = source.filter(
+      ({ path, text }) => !path.startsWith("examples/") && /^import (?!type )[^;]*"node:http";/m.test(text),
+    );
+    expect(importing.map(({ path }) => path)).toEqual([]);
+  });
+
   it("has a header in each file: what it is, why, how it can fail", () => {
     const bare = source.filter(({ text }) => !/^(?:#!.*\n)?(?:import [^\n]*\n)*\s*\/\*/.test(text));
     expect(bare.map(({ path }) => path)).toEqual([]);

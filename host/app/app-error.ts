@@ -3,9 +3,9 @@
  * HS_INTERNAL: the client does not see its text, and the log has it.
  */
 import { Readable } from "node:stream";
-import { STATUS_CODES } from "node:http";
 import { LogController, type FastifyError, type FastifyReply, type FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
+import { STATUS_CODES } from "../../shared/net/node-http.ts";
 import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { makeProblem, problemOf, PROBLEM_TYPE, type Problem } from "../../shared/wire/problem.ts";

@@ -2,13 +2,14 @@
  * The application of a pool with `run`: passes each request on to the program, and its answer back when everything on
  * which it rests is published. Nothing is loaded into the program.
  */
-import { Agent, IncomingMessage, METHODS, type OutgoingHttpHeaders } from "node:http";
+import type { OutgoingHttpHeaders } from "node:http";
 import type { Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import type { FastifyBaseLogger, FastifyReply, FastifyRequest } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../shared/errors.ts";
+import { Agent, IncomingMessage, METHODS } from "../../shared/net/node-http.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { PROBLEM_TYPE, problemOf } from "../../shared/wire/problem.ts";
 import type { LoadedApp } from "../app/app.ts";

@@ -1,17 +1,10 @@
 /** Passes requests of clients on to the program, and takes its responses. */
-import {
-  IncomingMessage,
-  request as send,
-  type Agent,
-  type ClientRequest,
-  type IncomingHttpHeaders,
-  type OutgoingHttpHeaders,
-  type ServerResponse,
-} from "node:http";
+import type { Agent, ClientRequest, IncomingHttpHeaders, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { Socket } from "node:net";
 import { finished } from "node:stream";
 import type { Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
+import { IncomingMessage, request as send } from "../../shared/net/node-http.ts";
 import { isReservedHeader } from "../../shared/wire/headers.ts";
 
 /** A longer body of a request is passed on while it comes. */

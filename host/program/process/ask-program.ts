@@ -2,7 +2,8 @@
  * Asks a program whether it answers, in a way that should change nothing: many servers count the visits of `/`, or take each
  * method but GET for a write. Every server that has met a browser survives the request for its icon.
  */
-import { request, type RequestOptions } from "node:http";
+import type { RequestOptions } from "node:http";
+import { request } from "../../../shared/net/node-http.ts";
 import type { Clock } from "../../../shared/clock.ts";
 
 /**

@@ -99,7 +99,7 @@ describe("a standby that follows the journal", () => {
     expect(nextTickAtMs(script.state) % 500).toBe(0);
   });
 
-  test("that hears of each record lists one folder, and looks early only once after a record", () => {
+  test("lists one folder if it hears of each record, and looks early only once after a record", () => {
     const script = PoolScript.standby(headAt(history(2), 2), { hearsOfRecords: true, listIntervalMs: 100 });
     const gapsMs = Array.from({ length: 4 }, () => {
       script.tick(Math.max(0, nextTickAtMs(script.state) - script.now));
