@@ -1,6 +1,7 @@
 /** Says why a pool has no primary or may soon have another one: for whom it waits, or who votes for what. Pure. */
 import { maintenanceAt } from "../../shared/formats/revisions/decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
+import { isOpening, vaultWaitOf } from "../../shared/wire/eligibility.ts";
 import { quorumOf } from "../core/failover/decide-takeover.ts";
 import { poolReportOf, type PoolView } from "../core/failover/pool-view.ts";
 import { judgePrimary } from "../core/failover/primary-opinion.ts";
@@ -8,6 +9,7 @@ import { poolInputs } from "../core/failover/takeover-permission.ts";
 import { peerOpinionsOf, type ProxyState, type Rules } from "../core/step.ts";
 
 export const SERVED_LAST = "served it last";
+export const STILL_OPENED = "hosts are still opening it";
 
 export interface PoolTrouble {
   readonly text: string;
@@ -24,6 +26,8 @@ export function poolTrouble(
   able: boolean,
 ): PoolTrouble | null {
   const { incident, order, opinion, fence } = view;
+  if (view.state === "waiting" && fence === null && isStillOpened(view.pool, state))
+    return { text: STILL_OPENED, awaits: null };
   const isAccused = opinion === "sick" || opinion === "lost";
   // An order from before the maintenance is still carried out.
   const isKept = order === null && maintenanceAt(state.decisions, nowMs + state.own.wallAheadMs) !== null;
@@ -39,6 +43,14 @@ export function poolTrouble(
   const lacks = able ? "which is enough for a takeover" : "but no host can take over now";
   const outlook = inFavour < needed ? `and a takeover needs ${needed}` : lacks;
   return { text: `${incident.cause}: ${agree}, ${outlook}${last}`, awaits: null };
+}
+
+/** A host opens few pools at a time, so the last of many new ones waits long. One that lacks its vault opens none. */
+function isStillOpened(pool: PoolId, { hosts }: ProxyState): boolean {
+  const reports = [...hosts.values()].flatMap(({ verdict, report }) =>
+    verdict.type === "down" ? [] : (report?.body ?? []),
+  );
+  return reports.length > 0 && reports.every((report) => isOpening(report, pool) && vaultWaitOf(report) === null);
 }
 
 /** The owner of the newest fence may have failed before it served, as at a schema entry. */

@@ -22,7 +22,7 @@ import type { MessageClient, SendFailure, SendResult } from "../../../shared/wir
 import type { Answer, ClockOffset, MessageName, Request } from "../../../shared/wire/messages.ts";
 import { absenceOf } from "../../../shared/wire/eligibility.ts";
 import type { FenceMessage, HostReport, PoolReport } from "../../../shared/wire/reports.ts";
-import { enteringText } from "../../../shared/wire/work.ts";
+import { enteringText, workText } from "../../../shared/wire/work.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { clockReason, openCommandClient, sendError } from "./command-client.ts";
 import { openCommandNetworks } from "./command-networks.ts";
@@ -334,7 +334,7 @@ export function rolesText({ hosts }: ClusterSnapshot, pool: PoolId): string {
     if (report === null) return `${host.id}: ${reason}`;
     const entry = poolEntryIn(report, pool);
     if (entry === null) return `${host.id}: ${absenceOf(report, pool)}`;
-    return `${host.id}: ${entry.alarm ?? entry.unfit ?? `it is ${entry.role}`}`;
+    return `${host.id}: ${entry.alarm ?? entry.unfit ?? `it ${entry.work ? workText(entry.work) : `is ${entry.role}`}`}`;
   });
   return reasons.join("; ");
 }

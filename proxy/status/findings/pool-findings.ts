@@ -11,7 +11,7 @@ import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { isBehind } from "../../../shared/wire/stranded.ts";
 import { isWork } from "../../../shared/wire/work.ts";
 import { isSealedByCopy } from "../../../shared/formats/revisions/pool-decisions.ts";
-import { SERVED_LAST } from "../pool-trouble.ts";
+import { SERVED_LAST, STILL_OPENED } from "../pool-trouble.ts";
 
 const SUBJECT = "pools";
 
@@ -177,6 +177,7 @@ export function unserved(
     all ? "No host serves." : `${namesOf(waiting)} ${waiting.length === 1 ? "is" : "are"} not served.`,
     `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
     ...(isVaultOld ? [NEWEST_POOLS] : []),
+    ...(waiting.some((pool) => pool.trouble === STILL_OPENED) ? [AWAIT_OPENING] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
     ...hostsBack(hosts, around),
     ...waiting
@@ -191,6 +192,12 @@ export function unserved(
 
 const failoverBack = ({ id, alone }: PoolStatus): Step =>
   step(`Or give ${id} its failover back.`, `Only ${alone?.host} may serve it now.`, `hotspare pool add ${id}`);
+
+const AWAIT_OPENING = step(
+  "Wait while the hosts open the pools.",
+  "Each host opens two at a time. A restart would begin anew.",
+  null,
+);
 
 const SAME_SECRET = step(
   "Check the secret and the clock of this machine.",
@@ -222,6 +229,12 @@ function unservedLine(pool: PoolStatus, hosts: readonly HostStatus[]): FindingLi
     const advice = "let the hosts write to the place that this names; one of them then takes over by itself";
     return passingError(SUBJECT, `pool ${id} is not served: ${pool.trouble}`, advice, { follows: [[trouble.full]] });
   }
+  if (pool.trouble === STILL_OPENED)
+    return passingError(
+      SUBJECT,
+      `pool ${id} is not served: ${STILL_OPENED}`,
+      "wait: each host opens two pools at a time",
+    );
   const ofAllHosts = [trouble.network, trouble.behind(id), trouble.vault];
   if (alone !== null) {
     const advice = `let ${alone.host} serve again, or run hotspare pool add ${id}, so that another host may take over`;
@@ -259,23 +272,30 @@ export function takingOver({ pools, hosts, proxies, maintenance = null }: Judged
   const moving = pools.filter((pool) => pool.state === "taking-over" && !isInVain(pool, hosts));
   if (moving.length === 0) return [];
   const impatient = proxies.filter(({ version = null }) => ignoresEntries(version)).map(({ id }) => id);
-  const advice =
-    impatient.length > 0 && maintenance === null
-      ? `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`
-      : "wait: it serves when that is done. If a schema entry takes too long, and a host still has the former application, hotspare failover --pool <pool> --to <host> lets that one serve at once";
-  const lines = moving.map(({ id, trouble: what = null }) =>
-    passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice),
-  );
+  const upgrade = `${impatient.join(", ")} would replace a host that takes long, again and again: upgrade the proxies now, or run hotspare maintenance on --reason "schema entry" until the pool is served`;
+  const lines = moving.map((pool) => {
+    const { id, trouble: what = null } = pool;
+    const wait = `wait: it serves when that is done${isNew(pool) ? "" : FORMER_APPLICATION}`;
+    const advice = impatient.length > 0 && maintenance === null ? upgrade : wait;
+    return passingError(SUBJECT, `pool ${id} is being taken over${what === null ? "" : `: ${what}`}`, advice);
+  });
   const working = moving.find((pool) => isWork(pool.trouble ?? null));
   const waits = "Requests wait meanwhile, and fail after park.wait.";
   const detail = working === undefined ? `${waits} There is nothing for you to do.` : `${working.trouble}. ${waits}`;
-  const steps = working === undefined ? [] : stepsDuringWork(working.id);
+  const steps = working === undefined ? [] : isNew(working) ? [AWAIT_WORK] : stepsDuringWork(working.id);
   return [{ tone: "moving", headline: `A host is taking ${namesOf(moving)} over.`, detail, steps, lines }];
 }
 
+/** The journal has nothing but its first fence, so no host has a former application for the pool. */
+const isNew = ({ standbys }: PoolStatus): boolean => standbys.length > 0 && standbys.every(({ slot }) => slot <= 1);
+
+const FORMER_APPLICATION =
+  ". If a schema entry takes too long, and a host still has the former application, hotspare failover --pool <pool> --to <host> lets that one serve at once";
+const AWAIT_WORK = step("Wait.", "Every other host with the new application would have to begin it anew.", null);
+
 /** A restart would not help the host that is at work. */
 export const stepsDuringWork = (pool: string): readonly Step[] => [
-  step("Wait.", "Every other host with the new application would have to begin it anew.", null),
+  AWAIT_WORK,
   step(
     "If clients cannot wait, name a host that still has the former application.",
     "It serves at once, and the work so far is lost.",

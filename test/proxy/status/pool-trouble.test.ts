@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { findings } from "../../../proxy/status/findings/findings.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
+import type { HostReport } from "../../../shared/wire/reports.ts";
 import { statusOf } from "../admin/status-of.ts";
 import { A, B, C, fence, report, World } from "../core/world.ts";
 
@@ -94,4 +95,29 @@ test("the status does not say that a host served a pool which it only began to t
 test("a new pool that its first host takes over has not been served", () => {
   const world = new World().heard(A, report(A, { role: "taking-over", takingOver: true, fence: fence(A, 1) }));
   expect(statusOf(world).pools[0]?.trouble).toContain("host-a, which was the last to begin a takeover");
+});
+
+test("the page says that hosts still open a pool, unless they wait for their vault", () => {
+  const opening = (probe: HostReport["probe"]): World => {
+    const world = new World();
+    for (const host of [A, B, C]) world.heard(host, { ...report(host), pools: [], opening: ["main"], probe });
+    return world;
+  };
+  const [found] = findings(statusOf(opening(report(A).probe)));
+  expect(found?.steps[0]?.order).toBe("Wait while the hosts open the pools.");
+  expect(found?.lines).toMatchObject([{ text: "pool main is not served: hosts are still opening it" }]);
+  const without = opening({ ok: false, ageMs: 20_000, latencyMs: 0, reason: "it is not mounted" });
+  expect(JSON.stringify(findings(statusOf(without)))).not.toContain("Wait while");
+});
+
+test.each([
+  [1, false],
+  [12, true],
+])("the page offers the former application during a long entry with a journal of %i records: %s", (slot, isOffered) => {
+  const work = { what: "runs schema entry orders", forMs: 40_000 };
+  const world = new World().heard(A, report(A, { fence: fence(A, 1), role: "taking-over", work }));
+  world.heard(B, report(B, { fence: fence(A, 1), slot }));
+  const found = findings(statusOf(world)).find(({ headline }) => headline === "A host is taking main over.");
+  expect(found?.steps[0]?.order).toBe("Wait.");
+  expect(JSON.stringify(found).includes("former application")).toBe(isOffered);
 });
