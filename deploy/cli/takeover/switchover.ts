@@ -19,7 +19,7 @@ import type { PoolOption } from "../terminal/command.ts";
 import { lagText } from "../terminal/lag-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { cutEntries, lateEntries } from "./late-entries.ts";
+import { cutEntries, lateEntries, lateHandover } from "./late-entries.ts";
 import { programForecast } from "./forecast.ts";
 
 interface SwitchoverOptions extends PoolOption {
@@ -111,7 +111,7 @@ async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly 
     const reason = `${serving} serves pool ${pool} now, not ${options.from}. Look again`;
     throw new HotspareError("HS_USAGE", { reason });
   }
-  const late = dryRun || to === null ? null : lateEntries(client.config, to, poolEntryAt(snapshot, to, pool));
+  const late = dryRun ? null : lateHandover(client.config, snapshot, { pool, to });
   if (late !== null && !options.json) context.warn(`warning: ${late}`);
   const spinner = new Spinner(context, `${serving} ${dryRun ? "asking the hosts" : `moving pool ${pool}`}`);
   const handover = handOverPool(client, snapshot, { pool, to, cause: causeOf(order, "switchover"), dryRun });

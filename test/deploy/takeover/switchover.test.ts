@@ -62,6 +62,12 @@ test("switchover warns of that before it moves the pool to a host that was named
   expect((await switchover("--to", "host-b")).err).toContain("requests fail after park.wait");
 });
 
+test("switchover warns of that without a named host, if each standby has such entries", async () => {
+  for (const [host, report] of nodes.reports)
+    if (report.pools[0]?.role === "standby") nodes.report(host, { ...report.pools[0], entriesMs: 180_000 });
+  expect((await switchover()).err).toContain("requests fail after park.wait");
+});
+
 test("switchover --dry-run warns of a next host whose disk is nearly full", async () => {
   const shortage = "the disk of /data has less than 32 MiB left";
   nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], shortage });
