@@ -1,4 +1,5 @@
 /** Checks by the reports of the hosts themselves whether another one could take each pool over. Pure. */
+import { restLagMsOf } from "../../../../host/core/policy/poll-intervals.ts";
 import { isKnownLag } from "../../../../proxy/status/day-history.ts";
 import { MOVING_GUIDE } from "../../../../proxy/status/node-remarks.ts";
 import type { PoolConfig } from "../../../../shared/config/settings/config.ts";
@@ -147,10 +148,6 @@ function served({ id }: PoolConfig, { status }: DoctorFacts): readonly FindingLi
     : [warning(SUBJECT, text, "check hotspare status and the log of that proxy")];
 }
 
-/** A busy host with more pools lists their journals so much later on purpose. */
-const FEW_POOLS = 16;
-const SLOW_LISTING_MS = 5000;
-
 interface Behind {
   readonly host: string;
   readonly unfit: string | null;
@@ -161,7 +158,7 @@ interface Behind {
 function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLine[] {
   const { config, decisions } = facts;
   const rules = { pool: id, vaultId: config.vault.id, hangMs: config.health.hangMs };
-  const slowListingMs = config.pools.length > FEW_POOLS ? SLOW_LISTING_MS : 0;
+  const slowListingMs = restLagMsOf(config.pools.length);
   const serving = new Set<string>();
   const others = respondingHosts(facts).flatMap(({ host, report }): Behind[] => {
     const entry = report.pools.find(({ pool }) => pool === id);
