@@ -9,6 +9,7 @@
 #
 # The proxy sends one line at least every SILENCE, with all its addresses:
 #   <number> <ip>/<prefix> <interface> <mode> <round> <machine>;...
+# A first item "patience <milliseconds>" allows a longer silence while its connection is open: the other proxies wait so long, too.
 # modes:
 #   watch   say whether the machine could have it
 #   check   hold it, unless another machine answers
@@ -31,6 +32,7 @@ use constant {
     LIFETIME      => 3,       # seconds that the kernel keeps an address without a renewal
     RENEWAL       => 1,
     SILENCE       => 0.5,     # without a line for so long, the proxy hangs or is gone
+    MAX_PATIENCE  => 2.5,
     CHECKS        => 3,
     CHECK_GAP     => 0.12,
     TRY_AGAIN     => 3,       # seconds until an address that could not be had is tried again
@@ -65,6 +67,7 @@ my $path = shift // die "usage: address-helper.pl <path of its socket>\n";
 my $ticks = POSIX::sysconf(POSIX::_SC_CLK_TCK());
 my %known;                    # by ip: what the proxy wants, and what was done
 my ($proxy, $read, $heard) = (undef, '', 0);
+my $patience = SILENCE;
 my $guest;                    # a connection that has said nothing yet
 my $sent = 0;
 # Rules last as long as the nft process that made them, so none stays if this process dies.
@@ -125,7 +128,8 @@ sub serve {
     for my $address (values %known) {
         listen_to($address) if defined $address->{ear} && vec($ready, fileno $address->{ear}, 1);
     }
-    if (now() - $heard > SILENCE) {
+    if (is_silent()) {
+        warn "the proxy is silent, so this machine gives up its floating addresses\n" if grep { $_->{held} } values %known;
         $_->{lapsed} ||= $_->{held} for values %known;
         drop($_) for values %known;
         end_rules();
@@ -133,8 +137,10 @@ sub serve {
     work($_) for values %known;
 }
 
+sub is_silent { return now() - $heard > (defined $proxy ? $patience : SILENCE) }
+
 sub is_proxy_there {
-    return 0 if !defined $proxy || now() - $heard > SILENCE;
+    return 0 if !defined $proxy || is_silent();
     my $next = '';
     return defined recv($proxy, $next, 1, MSG_PEEK | MSG_DONTWAIT) ? length $next : $!{EAGAIN};
 }
@@ -154,6 +160,8 @@ sub admit {
 
 sub hear {
     my ($number, $list) = newest_line() or return;
+    my $asked = $list =~ s/\Apatience (\d{1,9});// ? $1 / 1000 : 0;
+    $patience = $asked < SILENCE ? SILENCE : $asked > MAX_PATIENCE ? MAX_PATIENCE : $asked;
     want(split /;/, $list);
     # Afterwards, because the time for which this process itself was busy is no silence of the proxy.
     $heard = now();

@@ -83,13 +83,14 @@ export class AddressHelper {
     return this.states()?.get(kind)?.split(",") ?? [];
   }
 
-  tell(wanted: readonly WantedAddress[]): void {
+  /** @param patienceMs for how long the other proxies would wait for this one. An older helper ignores it. */
+  tell(wanted: readonly WantedAddress[], patienceMs = 0): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#silentMs += Math.min(MAX_GAP_MS, nowMs - this.#countedMs);
     this.#countedMs = nowMs;
     this.#number += 1;
     // A helper that reads nothing gets no more: it would read old wishes later.
-    if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted));
+    if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted, patienceMs));
   }
 
   /** Takes these states for the helper's answer. A new process begins with the last one that the old process got. */
@@ -135,9 +136,9 @@ export class AddressHelper {
   }
 }
 
-function lineOf(number: number, wanted: readonly WantedAddress[]): string {
+function lineOf(number: number, wanted: readonly WantedAddress[], patienceMs = 0): string {
   const items = wanted.map(
     ({ ip, on, mode, round, machine }) => `${ip} ${on ?? ""} ${mode} ${round} ${machine ?? NO_MACHINE}`,
   );
-  return `${number} ${items.join(";")}\n`;
+  return `${number} ${patienceMs > 0 ? `patience ${Math.round(patienceMs)};` : ""}${items.join(";")}\n`;
 }

@@ -12,6 +12,7 @@ import type { Log } from "../../shared/log.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
 import {
+  grantedSilenceMs,
   holderRulesOf,
   MAX_SILENT_MS,
   BEAT_MS,
@@ -352,8 +353,7 @@ export class AddressKeeper {
     const more = {
       witnessed: witnessedBy(this.#state),
       moving: this.#movers?.taking.filter((address) => !this.#state.announced.has(address)) ?? [],
-      overloaded: this.#options.isOverloaded(),
-      reloads: this.#isReloading || this.#service.inherited !== null || clock.monotonicMs() < this.#busyUntilMs,
+      ...this.#strain,
     };
     this.#beats?.send({ ...reportOf(this.#state), hardware: this.#hardware, unheard, ...more }, config().proxies);
   }
@@ -366,7 +366,7 @@ export class AddressKeeper {
       const waits = move !== null && mayMisleadRoute(this.#state, address);
       return { ip, on, move, mode: this.#modeOf(address), round: rounds.get(address) ?? 0, machine, waits };
     });
-    this.#movers?.tell(wanted);
+    this.#movers?.tell(wanted, grantedSilenceMs(this.#strain, this.#rules));
   }
 
   #modeOf(address: string): AddressMode {
@@ -375,6 +375,13 @@ export class AddressKeeper {
     if (!claims.has(address)) return "watch";
     if (this.#departure !== "none" || nextEvenMove(this.#state, this.#rules)?.address === address) return "share";
     return claims.get(address) === 0 && !announced.has(address) ? "check" : "hold";
+  }
+
+  /** Why its next beats may be late. */
+  get #strain(): { readonly overloaded: boolean; readonly reloads: boolean } {
+    const isBusy = this.#options.clock.monotonicMs() < this.#busyUntilMs;
+    const reloads = this.#isReloading || this.#service.inherited !== null || isBusy;
+    return { overloaded: this.#options.isOverloaded(), reloads };
   }
 
   get #ips(): readonly string[] {

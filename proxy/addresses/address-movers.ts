@@ -56,12 +56,16 @@ export class AddressMovers {
     return this.#helper?.isOld ?? false;
   }
 
-  tell(wanted: readonly WantedAddress[]): void {
+  /** See `AddressHelper.tell`. */
+  tell(wanted: readonly WantedAddress[], patienceMs: number): void {
     const helped = wanted.filter(({ on }) => on !== null);
     this.#helped = helped;
     if (helped.length > 0) {
       this.#helper ??= new AddressHelper(this.#options);
-      this.#helper.tell(helped.map((one) => this.#withIsolated(one)));
+      this.#helper.tell(
+        helped.map((one) => this.#withIsolated(one)),
+        patienceMs,
+      );
     } else {
       this.#helper?.close();
       this.#helper = null;

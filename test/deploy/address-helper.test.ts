@@ -415,6 +415,17 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
     await until(() => !machine(first).has(ip), { everyMs: 50 });
   });
 
+  it("keeps the addresses of a silent proxy for as long as the other proxies wait for it", async () => {
+    const [[, ip, mask], one] = [IPS[0], machine(first)];
+    const beganMs = performance.now();
+    one.want("patience 2500", `${ip}${mask} eth0 hold 0 0.0.0.0`);
+    await one.says(ip, "held");
+    one.pause();
+    await until(() => !one.has(ip), { everyMs: 50 });
+    // A slow machine only makes this longer.
+    expect(performance.now() - beganMs).toBeGreaterThan(2400);
+  });
+
   it("removes the rules of a handover when both proxies are gone", async () => {
     const [[, ip, mask]] = IPS;
     const rules = (id: string): string => lan.run(id, "nft", "list", "ruleset");

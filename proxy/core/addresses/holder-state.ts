@@ -252,6 +252,15 @@ export function silentLimitMs(peer: HolderPeer): number {
   return slackMs + (mayBeLate ? MAX_SILENT_MS : Math.min(MAX_SILENT_MS, Math.max(SILENT_MS, 2 * gapMs)));
 }
 
+/** Returns how long the other proxies wait at least for a silent one that tells them this. Its helper need not give up sooner. */
+export const grantedSilenceMs = (
+  { overloaded, reloads }: Pick<HolderReport, "overloaded" | "reloads">,
+  rules: HolderRules,
+): number =>
+  overloaded === true
+    ? MAX_SLACK_MS + MAX_SILENT_MS
+    : slackMsOf(rules) + (reloads === true ? MAX_SILENT_MS : SILENT_MS);
+
 /**
  * When a pool is served again, a proxy sends all requests that have waited at once, and its beats come late. To take its
  * address then would break just those requests.
