@@ -154,7 +154,7 @@ export class Replica implements PoolAccess {
     this.#options = options;
     this.#state = initialReplica(options.settings);
     this.#listeners = new PoolListeners(options.clock);
-    this.#reader = new JournalReader(options.vault, options.id, options.askForNews);
+    this.#reader = new JournalReader(options.vault, options.id, options);
     this.#watch = new JournalWatcher(options.vault, this.#reader, () => this.notify());
     this.#queue = new WriteQueue(QUEUE_BOUNDS, () => this.#committer.startNextBatch());
     this.#leadershipCheck = new LeadershipCheck(options.id, options.reads, {

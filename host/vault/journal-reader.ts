@@ -31,6 +31,8 @@ const READS_AT_ONCE = 8;
  * more is noticed early.
  */
 const LISTINGS_PER_SYNC = 16;
+/** Members need no sync, and each of the three folders of a whole listing costs a message to each of them. */
+const LISTINGS_PER_SYNC_ON_MEMBERS = 128;
 /** Number of times that the answer of other hosts replaces a listing, before it is made nevertheless. */
 const ANSWERS_PER_LISTING = 300;
 
@@ -39,20 +41,27 @@ const ANSWERS_PER_LISTING = 300;
  */
 export type AskForNews = (after: Slot) => Promise<"news" | "none" | "unsure">;
 
+export interface JournalReaderOptions {
+  /** Default: a listing costs nothing, so nobody is asked. */
+  readonly askForNews?: AskForNews;
+  readonly onMembers?: boolean;
+}
+
 export class JournalReader {
   readonly #vault: Vault;
   readonly #pool: PoolId;
   readonly #ask: AskForNews | null;
+  readonly #listingsPerSync: number;
   /** Listings since the last sync. The first listing always syncs. */
-  #listingsSinceSync = LISTINGS_PER_SYNC;
+  #listingsSinceSync = Number.POSITIVE_INFINITY;
   /** Answers of other hosts since the last listing. */
   #answers = 0;
 
-  /** @param ask `null`: a listing costs nothing, so nobody is asked */
-  constructor(vault: Vault, pool: PoolId, ask: AskForNews | null = null) {
+  constructor(vault: Vault, pool: PoolId, { askForNews, onMembers = false }: JournalReaderOptions = {}) {
     this.#vault = vault;
     this.#pool = pool;
-    this.#ask = ask;
+    this.#ask = askForNews ?? null;
+    this.#listingsPerSync = onMembers ? LISTINGS_PER_SYNC_ON_MEMBERS : LISTINGS_PER_SYNC;
   }
 
   /**
@@ -80,7 +89,7 @@ export class JournalReader {
       others.length === 0 ? checkpointNames : await this.#vault.list(checkpointsFolder(this.#pool)),
     );
     this.#listingsSinceSync += 1;
-    if (this.#listingsSinceSync > LISTINGS_PER_SYNC || slots.some((at) => at > (applied ?? 0)))
+    if (this.#listingsSinceSync > this.#listingsPerSync || slots.some((at) => at > (applied ?? 0)))
       await this.#sync(shards);
     return { slots, checkpoints };
   }
@@ -98,7 +107,7 @@ export class JournalReader {
       if (answer === "news") return await this.#completeNews(applied, await this.#slotsFrom(applied));
     }
     this.#answers = 0;
-    if (isLastOfFolder(applied) || this.#listingsSinceSync >= LISTINGS_PER_SYNC)
+    if (isLastOfFolder(applied) || this.#listingsSinceSync >= this.#listingsPerSync)
       return await this.list(applied, applied);
     const slots = await this.#slotsFrom(applied);
     if (slots.length !== 1 || slots[0] !== applied) return await this.#completeNews(applied, slots);

@@ -85,6 +85,13 @@ describe("a listing of the journal", () => {
     expect(vault.calls.filter((call) => call.startsWith("list"))).toHaveLength(2);
   });
 
+  test("reads all folders less often on members, where each costs three messages", async () => {
+    const onMembers = new JournalReader(vault, POOL, { onMembers: true });
+    vault.calls.length = 0;
+    for (let look = 0; look < 130; look += 1) await onMembers.listQuiet(slot(21));
+    expect(vault.calls.filter((call) => call.startsWith("list"))).toHaveLength(3 + 128 + 3);
+  });
+
   test("shows a standby that is far behind the records beyond a full folder, so that it does not count as caught up", async () => {
     const slots = [SHARD_SLOTS - 2, SHARD_SLOTS - 1, SHARD_SLOTS];
     await reader.list(slot(21), slot(21));
@@ -105,7 +112,7 @@ describe("a listing of the journal", () => {
 
   test("asks the other hosts first where it costs money, and lists only with news, without an answer, or after long", async () => {
     let answer: Awaited<ReturnType<AskForNews>> = "none";
-    const asking = new JournalReader(vault, POOL, async () => answer);
+    const asking = new JournalReader(vault, POOL, { askForNews: async () => answer });
     const listed = async (looks: number): Promise<number> => {
       vault.calls.length = 0;
       for (let look = 0; look < looks; look += 1)
