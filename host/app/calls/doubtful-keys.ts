@@ -14,6 +14,7 @@ export interface DoubtfulKey {
 export const OF_NOTHING = /\bundefined\b|\[object \w+\]/;
 /** Fastify's `request.id`. */
 const REQUEST_ID = /^req-[0-9a-z]+$/;
+const WRITING_REQUEST = /^(?:POST|PUT|PATCH|DELETE) /;
 const MAX_PLACES = 1000;
 /** So many recent keys are remembered with their use. */
 const MAX_KEYS = 1000;
@@ -57,8 +58,8 @@ export class DoubtfulKeys {
     const own = use.attempt
       ? "the statement to complete, or another key for each write"
       : "null, or a key for each write";
-    // A WebSocket begins with a GET, which must not be the key of a write.
-    const instead = request === null || request.startsWith("GET ") ? own : "the request, and a name after it";
+    // Neither a WebSocket nor a GET can be the key of a write.
+    const instead = WRITING_REQUEST.test(request ?? "") ? "the request, and a name after it" : own;
     this.#tell({ place, reason: `the key "${key}" ${why}, and a write with a used key does nothing. Pass ${instead}` });
   }
 

@@ -85,16 +85,19 @@ export function withholdCookies(reply: FastifyReply, statusFor = (status: number
 
 /** A handler may await a call later, and handle its failure then. */
 const UNANSWERED_MS = 3000;
+/** No answer depends on it, and the user looks at the terminal now. */
+const OF_WEBSOCKET_MS = 250;
 
 /** Answers with a failure that nobody handles, if the handler does not end its answer: it would have done so in `then`, without a `catch`. */
 export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: Clock): void {
-  const cancel = clock.after(UNANSWERED_MS, () => {
+  const isWebSocket = (): boolean => reply.sent && reply.request.headers.upgrade?.toLowerCase() === "websocket";
+  const cancel = clock.after(isWebSocket() ? OF_WEBSOCKET_MS : UNANSWERED_MS, () => {
     const slip = isHeld(reply) ? null : scope.calls.takeSlip();
     if (!slip?.failure) return;
     scope.hasSlipped = true;
     const { raw } = reply;
     // The connection of a WebSocket no longer speaks HTTP.
-    if (raw.writableEnded || (reply.sent && reply.request.headers.upgrade?.toLowerCase() === "websocket")) return;
+    if (raw.writableEnded || isWebSocket()) return;
     if (reply.sent || raw.headersSent || raw.destroyed || streaming.has(reply))
       return scope.failRaw(slip.failure.error, true);
     withdrawSuccess(reply, scope.headersOfHooks);

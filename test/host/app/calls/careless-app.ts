@@ -82,6 +82,12 @@ export default (async (app, { pool }) => {
         socket.send("saved");
       });
     });
+    chat.get("/keyed-chat", { websocket: true }, (socket) => {
+      socket.on("message", async (bytes: Buffer) => {
+        const { id } = JSON.parse(String(bytes)) as { id?: string };
+        await pool.write(`chat ${id}`, add("keyed chat"));
+      });
+    });
     chat.get("/beating-chat", { websocket: true }, (socket) => {
       let left = 3;
       const timer = setInterval(() => {

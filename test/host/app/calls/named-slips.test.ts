@@ -67,6 +67,15 @@ it("the log names a write that the listener of a WebSocket does not await, and n
   expect(summarizeLine(JSON.stringify(logged[0]), "host-a")?.text).toMatch(/^WebSocket \/hasty-chat: /);
 });
 
+it("the log gives the listener of a WebSocket advice on its key that works there", async () => {
+  const socket = new WebSocket(`${careless.address}/keyed-chat`);
+  await once(socket, "open");
+  socket.send("{}");
+  await until(() => logged.length > 0);
+  socket.close();
+  expect(logged[0]?.reason).toMatch(/^the key "chat undefined" lacks a value.*Pass null, or a key for each write$/);
+});
+
 it.each(["end", "write"])(
   "a wrong value for %s in a timer fails its request, and is blamed on its line",
   async (how) => {
