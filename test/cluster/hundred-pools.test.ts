@@ -28,12 +28,21 @@ const TLS = `tls: { control: ${FILES}, data: ${FILES} }\n`;
 test.each([
   { connections: "without TLS", extra: "", busy: 0 },
   { connections: "with TLS", extra: TLS, busy: 0 },
+  { connections: "with TLS, on members, in four threads", extra: TLS, busy: 0, onMembers: true },
   { connections: "without TLS, beside twelve busy processes", extra: "", busy: 12 },
   { connections: "with TLS, beside twelve busy processes", extra: TLS, busy: 12 },
 ])("99 pools are added to a busy cluster $connections: all are served, and no request fails", async (shape) => {
   const before = `${shape.extra}pools:\n  - { id: busy }\n`;
-  const nodes = await Nodes.make({ hosts: 3, proxies: PROXIES.length, extra: before });
+  const nodes = await Nodes.make({
+    hosts: 3,
+    proxies: PROXIES.length,
+    extra: before,
+    ...(shape.onMembers && { onMembers: true }),
+  });
   onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+  // As docs/pools.md advises for few cores. Each thread has its own connections to the members.
+  if (shape.onMembers)
+    writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: "));
   nodes.startAll();
 
   /** Waits until all proxies report that this many pools are served, each with two caught-up standbys. */
