@@ -288,7 +288,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(
         `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,
         fields,
-        ", or where that function is called? After a failed Promise.all this is normal",
+        `, or where that function is called${routeOf(fields)}? After a failed Promise.all this is normal`,
       ),
     [SLIP_UNUSED]: (fields) =>
       mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
@@ -340,6 +340,8 @@ const mistakeOrRoute = (sentence: string, fields: Fields): LogSummary =>
   typeof fields["route"] === "string"
     ? mistake(`${sentence} in the route`, { ...fields, place: fields["route"] })
     : mistake(sentence, fields);
+
+const routeOf = ({ route }: Fields): string => (typeof route === "string" ? ` in the route at ${text(route)}` : "");
 
 const requestOf = ({ method, path }: Fields): string => `${text(method)} ${text(path)}`;
 

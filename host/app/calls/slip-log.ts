@@ -91,7 +91,8 @@ export class SlipLog {
   /** The application may have wanted the answer to be first, so this is no error. */
   waited(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place } of slips)
-      if (this.#isNewFor(request, place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_WAITED);
+      if (this.#isNewFor(request, place))
+        this.#log.warn({ call, place, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_WAITED);
   }
 
   /** The calls have ended before the answer, but nobody looked at their results. */

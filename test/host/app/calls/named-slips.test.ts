@@ -133,6 +133,13 @@ it("a typo in an async listener ends no host when the client leaves, and the ter
   expect(shown).toMatch(/^POST \/typo-after-client: an async function .*careless-app.ts:\d+/);
 });
 
+it("the terminal also names the route of an answer that has waited, because a helper may have its await", async () => {
+  expect(await post("/raw-success")).toBe("200");
+  await until(() => logged.length > 0);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`is called in the route at ${placeOf("/raw-success", "app.post")}`);
+});
+
 it("a connection that fails without a listener ends no host, and the terminal names its route", async () => {
   expect(await post("/unheard-connection")).toBe("500");
   await until(() => logged.length > 0);
