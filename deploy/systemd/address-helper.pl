@@ -9,7 +9,7 @@
 #
 # The proxy sends one line at least every SILENCE, with all its addresses:
 #   <number> <ip>/<prefix> <interface> <mode> <round> <machine>;...
-# A first item "patience <milliseconds>" allows a longer silence while its connection is open: the other proxies wait so long, too.
+# A last item "patience <milliseconds>" allows a longer silence while its connection is open: the other proxies wait so long, too.
 # modes:
 #   watch   say whether the machine could have it
 #   check   hold it, unless another machine answers
@@ -160,7 +160,7 @@ sub admit {
 
 sub hear {
     my ($number, $list) = newest_line() or return;
-    my $asked = $list =~ s/\Apatience (\d{1,9});// ? $1 / 1000 : 0;
+    my $asked = $list =~ s/;patience (\d{1,9})\z// ? $1 / 1000 : 0;
     $patience = $asked < SILENCE ? SILENCE : $asked > MAX_PATIENCE ? MAX_PATIENCE : $asked;
     want(split /;/, $list);
     # Afterwards, because the time for which this process itself was busy is no silence of the proxy.

@@ -140,5 +140,7 @@ function lineOf(number: number, wanted: readonly WantedAddress[], patienceMs = 0
   const items = wanted.map(
     ({ ip, on, mode, round, machine }) => `${ip} ${on ?? ""} ${mode} ${round} ${machine ?? NO_MACHINE}`,
   );
-  return `${number} ${patienceMs > 0 ? `patience ${Math.round(patienceMs)};` : ""}${items.join(";")}\n`;
+  // Last, because an older helper reads only so many items.
+  if (patienceMs > 0) items.push(`patience ${Math.round(patienceMs)}`);
+  return `${number} ${items.join(";")}\n`;
 }

@@ -418,7 +418,7 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
   it("keeps the addresses of a silent proxy for as long as the other proxies wait for it", async () => {
     const [[, ip, mask], one] = [IPS[0], machine(first)];
     const beganMs = performance.now();
-    one.want("patience 2500", `${ip}${mask} eth0 hold 0 0.0.0.0`);
+    one.want(`${ip}${mask} eth0 hold 0 0.0.0.0`, "patience 2500");
     await one.says(ip, "held");
     one.pause();
     await until(() => !one.has(ip), { everyMs: 50 });
