@@ -22,6 +22,7 @@ import {
   type ProbeEstimator,
 } from "./probe-estimator.ts";
 import {
+  afterLateness,
   afterMistake,
   afterRoundTrip,
   isEntering,
@@ -223,7 +224,8 @@ function takeReport(
   const writesSinceMs = vaultProblemOf(body, settings.storageFreshMs) === null ? sinceMs : null;
   // A host that has just started serves nothing yet, so a wrong verdict on it moves nothing.
   const added = body.opening !== undefined && body.pools.some(({ serving }) => serving) ? body.opening.length : 0;
-  const patience = whileOpening(health.patience, added, nowMs);
+  const wasLate = !isAnother && health.control.lastFailure === "timeout";
+  const patience = whileOpening(wasLate ? afterLateness(health.patience, body, nowMs) : health.patience, added, nowMs);
   return {
     ...health,
     control,

@@ -33,6 +33,17 @@ export const afterMistake = ({ mistakes }: Patience, pools: number, nowMs: numbe
 export const whileOpening = (before: Patience, pools: number, nowMs: number): Patience =>
   pools > MANY_POOLS ? { mistakes: MAX_MISTAKES, neededMs: nowMs } : before;
 
+const OPENING_DOUBLINGS = 2;
+
+/**
+ * A host was late, and answers again. If it serves a pool and opens another, it will be late again, and so would its successor:
+ * all hosts open a new pool at once. A host that dies meanwhile has not been late before, and is found as soon as ever.
+ */
+export function afterLateness(before: Patience, { opening = [], pools }: HostReport, nowMs: number): Patience {
+  const isBusy = opening.length > 0 && pools.some(({ serving, role }) => serving || role === "taking-over");
+  return isBusy ? { mistakes: Math.max(before.mistakes, FREE_MISTAKES + OPENING_DOUBLINGS), neededMs: nowMs } : before;
+}
+
 /** Shorter entries cost less than a takeover that waits for a silent host. */
 const LONG_ENTRIES_MS = 1000;
 

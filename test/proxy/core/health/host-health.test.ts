@@ -244,6 +244,17 @@ it.each([
 });
 
 it.each([
+  [["new"], 2000, "suspect: timeout"],
+  [["new"], 5000, "down: missed"],
+  [[], 2000, "down: missed"],
+])("a primary that opens %j, was late once, and is silent for %i ms, is %s", (opening, silentMs, verdict) => {
+  const world = new World().atWork().after(250).failed(A, "timeout").after(50);
+  world.heard(A, { ...primary(A, 1), opening });
+  for (let passedMs = 0; passedMs < silentMs; passedMs += 250) world.after(250).failed(A, "timeout");
+  expect(world.verdict(A)).toBe(verdict);
+});
+
+it.each([
   [{ entriesMs: 39_000 }, 2000, "suspect: timeout"],
   [{ role: "taking-over", entriesMs: 39_000 }, 2000, "suspect: timeout"],
   [{ role: "taking-over", entriesMs: 39_000 }, 10_000, "down: missed"],
