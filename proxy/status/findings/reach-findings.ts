@@ -19,10 +19,10 @@ export function partlyReached({ hosts, proxies, addresses, pools: own }: JudgedV
     const harm = serves
       ? `${host} serves. Requests that arrive at ${namesOf(blind)} wait for a while, then they fail with 503.`
       : `If ${host} took over, requests at ${namesOf(blind)} would not get to it.`;
-    const cure = `let the machine of ${namesOf(blind)} connect to the addresses listen and control of ${host}: look at firewalls and routes${serves ? detour({ pools: own, proxies }) : ""}`;
+    const cure = `let the machine of ${namesOf(blind)} connect to the addresses listen and control of ${host}: look at firewalls and routes, or at the load of ${host} if this comes and goes${serves ? detour({ pools: own, proxies }) : ""}`;
     const look = step(
       `Let ${namesOf(blind)} reach ${host}.`,
-      "It runs. Look at firewalls and routes. On that machine:",
+      "It runs. Look at firewalls and routes, or at its load if this comes and goes. On that machine:",
       "hotspare doctor",
     );
     const links = { follows: [[trouble.network, trouble.node(host)]] };
