@@ -55,6 +55,8 @@ export type ChangeEvent =
   | { readonly type: "drill"; readonly drill: EndedDrill }
   /** A host cannot write to the vault any more, or can again. */
   | { readonly type: "vault"; readonly host: NodeId; readonly writes: boolean; readonly reason?: string }
+  /** The primary of a pool refuses writes for this reason, or (`null`) accepts them again. */
+  | { readonly type: "writes"; readonly pool: PoolId; readonly host: NodeId; readonly reason: string | null }
   | {
       readonly type: "pool";
       readonly pool: PoolId;
@@ -145,6 +147,17 @@ const isAway = ({ writesSinceMs, report }: HostHealth): boolean =>
 /** A host that stops writes no more probes, and may wait for its last requests for some seconds. Of an older one only the roles show it. */
 const hasLeft = ({ pools, isStopping }: HostReport): boolean =>
   isStopping === true || (pools.length > 0 && pools.every(({ role }) => role === "fenced" || role === "offline"));
+
+/** A host that has ceased to serve does not accept writes again. */
+export function refusalEvents(before: HostHealth, { host, report }: HostHealth): ChangeEvent[] {
+  if (before.report === report) return [];
+  const refusing = new Set(
+    before.report?.body.pools.flatMap(({ pool, writesRefused }) => (writesRefused === undefined ? [] : pool)),
+  );
+  return (report?.body.pools ?? [])
+    .filter(({ pool, serving, writesRefused }) => serving && refusing.has(pool) !== (writesRefused !== undefined))
+    .map(({ pool, writesRefused = null }) => ({ type: "writes", pool: pool as PoolId, host, reason: writesRefused }));
+}
 
 export function quarantineEvents(before: HostHealth, { host, report }: HostHealth): ChangeEvent[] {
   const reason = report?.body.quarantined ?? null;

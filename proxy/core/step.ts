@@ -28,6 +28,7 @@ import {
   peerEvents,
   poolEvents,
   quarantineEvents,
+  refusalEvents,
   vaultEvents,
   verdictEvents,
   type ChangeEvent,
@@ -277,6 +278,7 @@ export const peerOpinionsOf = (
 const eventsOf = (before: HostHealth, after: HostHealth): readonly ChangeEvent[] => [
   ...verdictEvents(before, after),
   ...vaultEvents(before, after),
+  ...refusalEvents(before, after),
   ...quarantineEvents(before, after),
   ...largeCommitEvents(before, after),
 ];

@@ -21,6 +21,11 @@ export function eventText(event: ChangeEvent): EventText {
   switch (event.type) {
     case "served": {
       const { pool, host, epoch, phases } = event;
+      if (event.isSameTerm === true && phases !== null)
+        return told(
+          "ok",
+          `${host} still serves ${pool} in epoch ${epoch}; this proxy had missed it for ${spanText(phases.totalMs)}`,
+        );
       // A pool in its first epoch has lost no primary.
       const how = phases === null || epoch === 1 ? "" : `, ${spanText(phases.totalMs)} after the first sign of trouble`;
       return told("ok", `${host} serves ${pool} in epoch ${epoch}${how}`);
@@ -84,6 +89,10 @@ export function eventText(event: ChangeEvent): EventText {
             "bad",
             `${event.host} cannot write to the vault${event.reason === undefined ? "" : `: ${event.reason}`}`,
           );
+    case "writes":
+      return event.reason === null
+        ? told("ok", `${event.host} accepts writes to ${event.pool} again`)
+        : told("bad", `${event.host} refuses writes to ${event.pool}: ${event.reason}`);
     case "quarantine":
       return event.reason === null
         ? told("ok", `${event.node} trusts its clock again`)

@@ -1,6 +1,7 @@
 /** What a proxy tells people about a host's writes to the vault. */
 import { expect, test } from "vitest";
-import { A, B, fence, report, World } from "./world.ts";
+import { eventText } from "../../../proxy/status/event-text.ts";
+import { A, B, fence, primary, report, World } from "./world.ts";
 
 const wrote = { ok: true, ageMs: 0, latencyMs: 2 };
 const failed = { ok: false, ageMs: 3000, latencyMs: 2 };
@@ -84,4 +85,29 @@ test.each([
     type: "event",
     event: { type: "vault", host: B, writes: false, reason },
   });
+});
+
+test("a proxy reports once that a primary refuses writes, and once that it accepts them again", () => {
+  const world = new World().atWork();
+  world.effects = [];
+  const serves = { role: "primary", serving: true, fence: fence(A, 1) } as const;
+  const full = { ...serves, writesRefused: "HS_VAULT_FULL: no room" };
+  for (const entry of [full, full, serves, serves]) world.after(250).heard(A, report(A, entry));
+  const events = world.effects.flatMap((effect) =>
+    effect.type === "event" && effect.event.type === "writes" ? [effect.event] : [],
+  );
+  expect(events.map((event) => eventText(event).text)).toEqual([
+    "host-a refuses writes to main: HS_VAULT_FULL: no room",
+    "host-a accepts writes to main again",
+  ]);
+});
+
+test("a proxy that was cut off does not tell of a takeover when it finds the same primary again", () => {
+  const world = new World().atWork().dead(A);
+  world.effects = [];
+  for (let round = 0; round < 3; round += 1) world.after(250).heard(A, primary(A, 1));
+  const texts = world.effects.flatMap((effect) =>
+    effect.type === "event" && effect.event.type === "served" ? [eventText(effect.event).text] : [],
+  );
+  expect(texts).toEqual([expect.stringMatching(/^host-a still serves main in epoch 1; this proxy had missed it for /)]);
 });
