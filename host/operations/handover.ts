@@ -139,7 +139,8 @@ export class Handover {
       hasWritten(one) && !(needsRoom && lacksRoom(one, pool.id)) && (to === "all" || !hasFailedOn(one, pool.id));
     const ranked = await this.#rank(Number.isFinite(writtenMs));
     const successors = ranked.filter((one) => one.unfit === null && mayFollow(one));
-    if (successors.length === 0) return false;
+    // Somebody may have made room on all machines while the other hosts answered.
+    if (successors.length === 0 || (needsRoom && pool.shortage === null)) return false;
     await this.#runAlone(handover, () => this.#handOver(successors, handover)).catch((error: unknown) => {
       if (!force) throw error;
       this.#options.log.warn({ reason: String(error) }, "the pool was not handed over");

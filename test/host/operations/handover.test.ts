@@ -178,6 +178,16 @@ describe("a handover", () => {
     expect(pools.get(C)!.serving).toBe(true);
   });
 
+  it("keeps the pool if the disk has room again by the time that the other hosts have answered", async () => {
+    const shortage = vi.spyOn(pools.get(A)!, "shortage", "get").mockReturnValue("the disk is nearly full");
+    const leave = (): Promise<boolean> => handover().stepDown("no room", { force: false, needsRoom: true });
+    const first = leave();
+    shortage.mockReturnValue(null);
+    expect([await first, pools.get(A)!.serving]).toEqual([false, true]);
+    shortage.mockReturnValue("the disk is nearly full");
+    expect(await leave()).toBe(true);
+  });
+
   it("predicts the pause in a dry run by the vault of the successor, not by the first takeover of the pool", async () => {
     words.set(C, { probe: { ok: true, ageMs: 0, latencyMs: 20 } });
     expect((await handover().run(asking(C, true))).pauseMs).toBe(120);
