@@ -112,7 +112,7 @@ test("each pool that waits for a long schema entry is told with its own host, an
   const body = people.arrived[0]?.body;
   expect(body).toMatch(/main waits for its next primary.{1,20}host-b runs schema entry v2/);
   expect(body).toMatch(/extra waits for its next primary.{1,20}host-a runs schema entry v2/);
-  expect(body).toContain("Every other host would have to begin it anew");
+  expect(body).toContain("Every other host with the new application would have to begin it anew");
   expect(service.arrived).toEqual([]);
 });
 

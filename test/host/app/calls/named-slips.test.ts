@@ -101,6 +101,9 @@ it("the log names a write without `await` before an answer on reply.raw, and no 
   expect([await post("/raw-awaited"), await post("/raw-success")]).toEqual(["200", "200"]);
   await until(() => logged.length > 0);
   expect(logged).toMatchObject([{ place: expect.stringContaining(placeOf("/raw-success", "pool.write")) }]);
+  // The write may be in a helper that has its `await`, so the terminal also names the route.
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`is called in the route at ${placeOf("/raw-success", "app.post")}`);
 });
 
 it("the terminal names the route of a failed stream, whose error has no line of the application", async () => {
@@ -131,13 +134,6 @@ it("a typo in an async listener ends no host when the client leaves, and the ter
   expect(await post("/right-results")).toBe("200");
   const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
   expect(shown).toMatch(/^POST \/typo-after-client: an async function .*careless-app.ts:\d+/);
-});
-
-it("the terminal also names the route of an answer that has waited, because a helper may have its await", async () => {
-  expect(await post("/raw-success")).toBe("200");
-  await until(() => logged.length > 0);
-  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
-  expect(shown).toContain(`is called in the route at ${placeOf("/raw-success", "app.post")}`);
 });
 
 it("a connection that fails without a listener ends no host, and the terminal names its route", async () => {
