@@ -4,7 +4,7 @@ import { deadline } from "../../deadline.ts";
 import { assert } from "../../errors.ts";
 import type { Answer, Asked, Configuration, MemberCall, Told } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
-import { presentConfiguration, PUT_BACK } from "./member-states.ts";
+import { memberStates, presentConfiguration, PUT_BACK } from "./member-states.ts";
 import { MAJORITY, MEMBERS } from "./register.ts";
 
 export interface Heard<Call extends MemberCall> {
@@ -33,6 +33,8 @@ const NEEDED_ANSWER_MS = 5000;
 /** Time limit of one call with all its repetitions. */
 export const DEADLINE_MS = 20_000;
 const RETRY_MS = 50;
+/** A well member should get the first writes, too. A silent machine takes seconds to fail, and nobody waits for that. */
+const LAST_GREETING_MS = 200;
 
 export const isMajority = (heard: readonly unknown[]): boolean => heard.length >= MAJORITY;
 export const isAll = (heard: readonly unknown[]): boolean => heard.length === MEMBERS;
@@ -53,6 +55,13 @@ const needsSlowMembers = (
   !isMajority(heard) &&
   asked.length - failed.length >= MAJORITY &&
   failed.every((member) => member.welcome === null || full.includes(member));
+
+/** Returns whether a majority has greeted with disks that vote in the newest configuration, and knows that one. */
+function hasVotingMajority(members: readonly MemberAccess[]): boolean {
+  const number = presentConfiguration(members)?.number;
+  const knowing = members.filter(({ welcome }) => welcome?.configuration?.number === number);
+  return isMajority(memberStates(knowing).filter(({ state }) => state === "votes"));
+}
 
 export class Quorum {
   readonly members: readonly MemberAccess[];
@@ -176,7 +185,13 @@ export class Quorum {
 
   /** From the members that answer. It is the right one as soon as two of its disks accept it. */
   async #learnConfiguration(): Promise<Configuration | null> {
-    await Promise.all(this.members.map(({ tried }) => tried));
+    const { promise: isLate, resolve } = Promise.withResolvers<void>();
+    let cancel: Cancel | undefined;
+    const look = (): void => {
+      if (hasVotingMajority(this.members)) cancel ??= this.#clock.after(LAST_GREETING_MS, resolve);
+    };
+    await Promise.race([Promise.all(this.members.map(({ tried }) => tried.then(look))), isLate]);
+    cancel?.();
     this.#configuration = presentConfiguration(this.members) ?? null;
     return this.#configuration;
   }

@@ -1,5 +1,8 @@
 /** Members on overloaded machines: a vault gives them no more work than it must, and takes their answers when they come. */
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
+import { systemClock } from "../../../../shared/system-clock.ts";
 import type { PoolId } from "../../../../shared/ids.ts";
 import { slot } from "../../../../shared/position.ts";
 import { systemRandom } from "../../../../shared/random.ts";
@@ -7,6 +10,7 @@ import { recordFolder, recordName } from "../../../../shared/vault/layout.ts";
 import type { MemberCall } from "../../../../shared/vault/members/member-calls.ts";
 import type { MemberLink } from "../../../../shared/vault/members/member-link.ts";
 import { MembersVault } from "../../../../shared/vault/members/members-vault.ts";
+import { connectMembers } from "../../../../shared/vault/members/open-members.ts";
 import { HandClock } from "../../../host/replica/hand-clock.ts";
 import { until } from "../../../until.ts";
 import { LocalMembers } from "./local-members.ts";
@@ -60,6 +64,20 @@ test.each([0, 1])(
     expect((await space).freeBytes).toBeGreaterThan(0);
   },
 );
+
+test("a new vault writes through two members while its first connection to the third still hangs", async () => {
+  const members = await LocalMembers.start();
+  onTestFinished(() => members.close());
+  await members.stop(members.ids[2]!);
+  const silent = createServer((socket) => socket.on("error", () => undefined).resume());
+  await once(silent.listen(members.place.members[2]!.address), "listening");
+  onTestFinished(() => void silent.close());
+  // On this clock no attempt to connect runs out.
+  const links = connectMembers(members.place, { clock: new HandClock(), random: systemRandom });
+  const vault = new MembersVault({ members: links, clock: systemClock, random: systemRandom });
+  onTestFinished(() => vault.close());
+  expect(await vault.put(RECORD, BYTES, { isSole: true })).toEqual({ type: "created" });
+});
 
 test("a vault that waits for a silent member asks another one as soon as that is back", async () => {
   const { members, links, vault, held, pass } = await slowMembers({ away: 1 });
