@@ -55,18 +55,20 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   const isIn = (id: string): boolean => !snapshot.decisions.removed.includes(id);
   const asked = snapshot.hosts.filter(({ host }) => isIn(host.id));
   const silent = asked.flatMap(({ host, report }) => (report === null ? [host] : []));
-  const refusals = await askRefusals(config, silent, context);
-  const [hosts, proxies] = await Promise.all([
-    Promise.all(asked.map((one) => hostFacts(one, refusals, context))),
-    Promise.all(config.proxies.filter(({ id }) => isIn(id)).map((one) => proxyFacts(one, refusals, context))),
+  // A silent machine costs each question its whole time limit, so the questions run side by side.
+  const refusing = askRefusals(config, silent, context);
+  const [refusals, hosts, proxies, members, vault] = await Promise.all([
+    refusing,
+    Promise.all(asked.map((one) => hostFacts(one, refusing, context))),
+    Promise.all(config.proxies.filter(({ id }) => isIn(id)).map((one) => proxyFacts(one, refusing, context))),
+    askMembers(config, context),
+    gatherVaultFacts(config, { own, hosts: asked, decisions: snapshot.decisions }, context),
   ]);
   const hashes = [...asked.map(({ report }) => report), ...status.proxies].map((node) => node?.configHash ?? null);
   const differs = hashes.some((hash) => hash !== null && hash !== config.hash);
   const silentNodes = [...refusals].flatMap(([id, { cause }]) => (cause === "silent" ? [id] : []));
   const machine = readMachine(file, own, new Set(silentNodes));
-  const [members, vault, busy, disks, differences] = await Promise.all([
-    askMembers(config, context),
-    gatherVaultFacts(config, { own, hosts: asked, decisions: snapshot.decisions }, context),
+  const [busy, disks, differences] = await Promise.all([
     busyWorkers(file, snapshot, context),
     readDisks(file, own, machine, context.clock),
     differs ? differencesFrom(config, context) : new Map<string, readonly Difference[]>(),
@@ -164,15 +166,21 @@ async function snapshotOf(config: Config, context: CommandContext): Promise<Clus
   }
 }
 
-async function hostFacts(reply: HostReply, refusals: Refusals, context: CommandContext): Promise<HostFacts> {
+async function hostFacts(reply: HostReply, refusing: Promise<Refusals>, context: CommandContext): Promise<HostFacts> {
   const { host, report } = reply;
+  const [refusals, unreached] = await Promise.all([refusing, whyUnreachable(host.advertise, context)]);
   const clock = reply.report === null ? null : reply.clock;
   const refusal = report === null ? (refusals.get(host.id) ?? { cause: "silent", reason: reply.reason }) : null;
-  return { host, report, clock, refusal, unreached: await whyUnreachable(host.advertise, context) };
+  return { host, report, clock, refusal, unreached };
 }
 
-async function proxyFacts(proxy: ProxyConfig, refusals: Refusals, context: CommandContext): Promise<ProxyFacts> {
-  return { proxy, refusal: refusals.get(proxy.id) ?? null, unreached: await whyUnreachable(proxy.advertise, context) };
+async function proxyFacts(
+  proxy: ProxyConfig,
+  refusing: Promise<Refusals>,
+  context: CommandContext,
+): Promise<ProxyFacts> {
+  const [refusals, unreached] = await Promise.all([refusing, whyUnreachable(proxy.advertise, context)]);
+  return { proxy, refusal: refusals.get(proxy.id) ?? null, unreached };
 }
 
 function whyUnreachable(address: Address, { clock }: CommandContext): Promise<string | null> {

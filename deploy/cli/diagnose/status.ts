@@ -55,13 +55,15 @@ async function run(config: Config, { watch, json }: StatusOptions, context: Comm
   const own = await nodesOnThisMachine(config, thisMachine(context.clock));
   const snapshot = (): Promise<ClusterSnapshot | null> => snapshotIfSigned(config, context);
   let unconfigured: readonly UnconfiguredPool[] | null = null;
-  for (;;) {
+  const askNodes = async (): Promise<readonly [ClusterStatus, readonly UnconfiguredPool[]]> => {
     const asked = await clusterStatus(config, { sockets, clock: context.clock, snapshot });
-    const disks = await readDisks(config, own, readMachine(config, own), context.clock);
-    const status = withDisks(asked, disks);
+    const status = withDisks(asked, await readDisks(config, own, readMachine(config, own), context.clock));
     // Once is enough: the configuration of this command stays the same, and the share has other work.
-    const members = await askMembers(config, context);
-    const lost = (unconfigured ??= await lostPools(config, status, own, context));
+    return [status, (unconfigured ??= await lostPools(config, status, own, context))];
+  };
+  for (;;) {
+    // A silent machine costs each question its whole time limit, so the questions run side by side.
+    const [[status, lost], members] = await Promise.all([askNodes(), askMembers(config, context)]);
     const clear = watch && !json && context.screen !== null && context.colours ? CLEAR : "";
     const text = (): string =>
       `${clear}${statusText(status, { ...context, config, unconfigured: lost, members, own: toldApart(config, own) })}`;
