@@ -25,11 +25,17 @@ const needs = (status: ProxyStatus): ReadonlyMap<string, string> =>
 const hasOutage = ({ pools }: ProxyStatus): boolean =>
   pools.some(({ state }) => state !== "serving" && state !== "exported");
 
+const termsOf = ({ pools }: ProxyStatus): string => pools.map(({ id, epoch }) => `${id} ${epoch}`).join();
+
 export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
   /** What the last status showed, and whether it was told. */
   let known: ReadonlyMap<string, boolean> = new Map();
+  let terms = "";
   return {
     look: (status) => {
+      // A new primary needs some seconds to find what the last one knew.
+      const hasMoved = terms !== termsOf(status);
+      terms = termsOf(status);
       const found = needs(status);
       const before = known;
       known = new Map([...found.keys()].map((headline) => [headline, before.has(headline)]));
@@ -37,7 +43,7 @@ export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
         if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
       const ended = [...before].filter(([headline, isTold]) => isTold && !known.has(headline));
       const isHidden = (headline: string): boolean =>
-        (warnsOfServed(headline) && hasOutage(status)) || mayStillWait(headline, status.pools);
+        (warnsOfServed(headline) && (hasMoved || hasOutage(status))) || mayStillWait(headline, status.pools);
       known = new Map([...known, ...ended.filter(([headline]) => isHidden(headline))]);
       for (const [headline] of ended)
         if (!isHidden(headline)) publish({ type: "attention", headline, detail: "", isOver: true });

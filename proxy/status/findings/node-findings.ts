@@ -7,6 +7,7 @@ import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
+import { FILES_ARE_LOST } from "./pool-findings.ts";
 import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../status-view.ts";
 
 /** Work of a host that takes long, such as a schema entry or its trial. */
@@ -42,7 +43,7 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
       const wait = step("Wait.", "This ends by itself.", "hotspare status --watch");
       return { ...warn(`${namesOf(nodes)} ${nodes.length === 1 ? "is" : "are"} still at work.`, detail, wait), lines };
     }
-    if (detail.includes(LOST_FILES)) return { ...bad("The vault has lost stored files.", detail, look), lines };
+    if (detail.includes(LOST_FILES)) return { ...bad(FILES_ARE_LOST, detail, look), lines };
     const room = nodes.flatMap(({ id }) => makeRoom(id, [detail]));
     const headline =
       room.length > 0

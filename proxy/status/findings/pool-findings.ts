@@ -304,9 +304,12 @@ export const stepsDuringWork = (pool: string): readonly Step[] => [
 ];
 
 const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
+/** Only a primary looks for them. */
+export const FILES_ARE_LOST = "The vault has lost stored files.";
 
 /** Such a warning also ends when the pool is not served at all, which is no all-clear. */
-export const warnsOfServed = (headline: string): boolean => headline.endsWith(WITHOUT_SUCCESSOR);
+export const warnsOfServed = (headline: string): boolean =>
+  headline.endsWith(WITHOUT_SUCCESSOR) || headline === FILES_ARE_LOST;
 
 /** The doctor asks the hosts themselves what each one lacks, so that it also knows when no proxy answers. */
 export function withoutSuccessor({ pools, hosts }: JudgedView, around: Around): readonly Finding[] {

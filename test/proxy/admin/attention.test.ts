@@ -5,6 +5,7 @@ import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { attentionOf } from "../../../proxy/status/findings/attention-of.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import type { JobReport } from "../../../shared/wire/job-report.ts";
+import { LOST_FILES } from "../../../shared/wire/stranded.ts";
 import { C } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";
@@ -60,6 +61,23 @@ test("a pool without a successor gets no all-clear when it is not served at all"
   const ofLone = (status: typeof well) =>
     next(status).filter((event) => "headline" in event && event.headline === headline);
   expect([lone, lone, down, lone, well].map(ofLone)).toMatchObject([
+    [],
+    [{ isOver: false }],
+    [],
+    [],
+    [{ isOver: true }],
+  ]);
+});
+
+test("lost files get no all-clear during a takeover, nor before the new primary has looked for them", () => {
+  const well = statusOf(followed());
+  const alarms = [`main: ${LOST_FILES}: 1 or more, such as a`];
+  const lost = { ...well, hosts: well.hosts.map((host, at) => (at === 0 ? { ...host, alarms } : host)) };
+  const down = { ...well, pools: well.pools.map((pool) => ({ ...pool, state: "waiting" as const, primary: null })) };
+  const moved = { ...well, pools: well.pools.map((pool) => ({ ...pool, epoch: pool.epoch + 1 })) };
+  const ofFiles = (status: typeof well) =>
+    next(status).filter((event) => "headline" in event && event.headline === "The vault has lost stored files.");
+  expect([lost, lost, down, moved, moved].map(ofFiles)).toMatchObject([
     [],
     [{ isOver: false }],
     [],
