@@ -522,13 +522,14 @@ describe("hotspare import --schema", () => {
       problems: { reason: string }[];
       schema: { id: string; sql: string }[];
     };
-    expect(problems).toEqual([expect.objectContaining({ reason: expect.stringContaining("need the same COLLATE") })]);
+    const advice = sql.endsWith("without rowid") ? "need the same COLLATE" : "keeps the collation";
+    expect(problems).toEqual([expect.objectContaining({ reason: expect.stringContaining(advice) })]);
     makeApp(app, schema);
     expect((await importFile("--dry-run")).code).toBe(0);
     const db = new DatabaseSync(":memory:");
     for (const entry of schema) db.exec(entry.sql);
-    db.exec("insert into customer values ('Ann', 1)");
-    expect(() => db.exec("insert into customer values ('ann', 2)")).toThrow("UNIQUE");
+    db.exec("insert into customer (name, n) values ('Ann', 1)");
+    expect(() => db.exec("insert into customer (name, n) values ('ann', 2)")).toThrow("UNIQUE");
     db.close();
   });
 
@@ -667,8 +668,7 @@ describe("hotspare import --schema", () => {
       ["c", "CREATE TABLE c (row_id integer primary key autoincrement, x, y)"],
       [
         "d",
-        'CREATE TABLE d ("the key" text not null, n int not null, primary key ("the key", n)); ' +
-          'create unique index "d_key" on "d" ("the key" collate nocase, "n")',
+        'CREATE TABLE d (row_id integer primary key autoincrement, "the key" text collate nocase not null, n int, unique ("the key", n))',
       ],
       ["g", null],
       ["h", "CREATE TABLE h (name text not null primary key, n integer)"],

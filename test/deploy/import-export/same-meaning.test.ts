@@ -38,6 +38,7 @@ async function importAsSuggested(sql: string): Promise<{ readonly open: readonly
 test.each([
   ["a subquery in a view", `${VISITS} create view v as select ${COUNT} as n from users`, "", "select n from v"],
   ["a search with a ranking of its own", RANKED, "", "select rowid from s where s match 'dog' order by rank"],
+  ["a search for a key that ignores case", NAMES, "", "select name from users where name = 'ANN'"],
   ["a join of the application", VISITS, "", "select count(*) from users join visit on user_id = id"],
   [
     "a subquery in a trigger",
@@ -74,10 +75,18 @@ test.each([
   "create table a (x); create table b (x); create view v as select * from a except select * from b",
   "create table a (x); create table b (x); create view v as select x from a natural join b",
   "create table a (x text not null primary key); create view v as select x from a order by rowid desc limit 1",
-  `${NAMES} create view v as select count(*) as n from users where name = 'ANN'`,
+  `${NAMES.replace("key);", "key) without rowid;")} create view v as select count(*) as n from users where name = 'ANN'`,
 ])("the import warns that the view may differ in: %s", async (sql) => {
   const err: unknown = expect.stringContaining("view v: it may give other results");
   expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });
+});
+
+test("the import warns of a key whose collation the application lacks", async () => {
+  const [file, app] = [pool.path("source.db"), pool.path("app.mjs")];
+  makeFile(file, NAMES);
+  makeApp(app, [{ id: "users", sql: "create table users (name text not null primary key)" }]);
+  const err: unknown = expect.stringContaining("COLLATE NOCASE for its key name");
+  expect(await pool.run("import", file, "--app", app)).toMatchObject({ code: 0, err });
 });
 
 test("the import names the ranking and the user_version that it leaves behind", async () => {

@@ -43,18 +43,19 @@ function rulesOf(db: DatabaseSync, table: string): ReadonlyMap<string, string> {
   const sql = withoutComments(String(found.get(table)?.["sql"] ?? ""));
   const parts = partsOf(sql.slice(sql.indexOf("(") + 1));
   const rules = new Map<string, string>();
-  // `--schema` itself says what a key loses.
   const columns = db
-    .prepare('select name, dflt_value, "notnull" as is_required from pragma_table_xinfo(?) where pk = 0')
+    .prepare('select name, dflt_value, "notnull" as is_required, pk from pragma_table_xinfo(?)')
     .all(table);
   for (const column of columns) {
     const [name, value] = [String(column["name"]), String(column["dflt_value"] ?? "null")];
-    if (foldName(value) !== "null")
+    const isKey = column["pk"] !== 0;
+    if (!isKey && foldName(value) !== "null")
       rules.set(`default ${foldName(name)} ${literalOf(value)}`, `the default ${value} for ${name}`);
-    if (column["is_required"] === 1) rules.set(`required ${foldName(name)}`, `NOT NULL for ${name}`);
+    if (!isKey && column["is_required"] === 1) rules.set(`required ${foldName(name)}`, `NOT NULL for ${name}`);
     const definition = bareSql(parts.find((part) => isColumn(part, name)) ?? "").replace(/\(.*\)/, "");
     const [, collation] = /\bCOLLATE (NOCASE|RTRIM)\b/.exec(definition) ?? [];
-    if (collation !== undefined) rules.set(`collate ${foldName(name)}`, `COLLATE ${collation} for ${name}`);
+    const what = isKey ? `its key ${name} (in a pool: a \`unique\` column beside another key)` : name;
+    if (collation !== undefined) rules.set(`collate ${foldName(name)}`, `COLLATE ${collation} for ${what}`);
   }
   for (const key of db.prepare(REFERENCES).all(table)) {
     const [names, action] = [String(key["names"]), String(key["on_delete"])];

@@ -127,7 +127,7 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
     const suggestion = definition.type === "table" && !isVirtual(definition) ? suggestTable(source, definition) : null;
     const { type, name } = definition;
     const isCollated = suggestion !== null && collatedKey(source, name) !== null;
-    const advice = isCollated ? (isReferenced(source, name) ? NUMBERED : COMPARE) : "";
+    const advice = isCollated ? (getsNumber(source, name) ? NUMBERED : COMPARE) : "";
     // The store names only the first problem of a table, and the suggestion changes all.
     const steps = suggestion === null ? [] : withFewerClauses(definition.sql).slice(1);
     const reasons = new Set([reason, ...steps.flatMap((sql) => violationOf(source, sql, definition) ?? [])]);
@@ -293,10 +293,13 @@ const isReferenced = ({ database }: SourceFile, table: string): boolean =>
     )
     .get(table) !== undefined;
 
-/** Whether rows get a number as their key: they have none, or others refer to them by one that does not compare bytes. */
+/**
+ * Whether rows get a number as their key: they have none, or one that does not compare bytes. The import has no numbers for a
+ * table without rowids, so such a table loses the collation, unless foreign keys depend on it.
+ */
 const getsNumber = (source: SourceFile, table: string): boolean =>
   columnsOf(source.database, table).every(({ pk }) => pk === 0) ||
-  (collatedKey(source, table) !== null && isReferenced(source, table));
+  (collatedKey(source, table) !== null && (hasHiddenRowid(source, table) || isReferenced(source, table)));
 
 /** Keeps the key as it is, collation included, beside a new one that compares bytes. */
 function withUniqueKey(sql: string): string {
@@ -311,7 +314,7 @@ function withUniqueKey(sql: string): string {
 
 const PRIMARY_KEY = /\bprimary\s+key\b(?:\s+(?:asc|desc)\b)?/i;
 
-const NUMBERED = ". Other rows refer to its key with a collation, so that key stays unique beside a new one";
+const NUMBERED = ". Its key keeps the collation and stays unique, beside a new key that `select *` then includes";
 
 const COMPARE =
   ". The added index keeps keys from differing only in what the collation ignores; queries need the same COLLATE to find them";
