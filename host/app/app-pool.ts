@@ -10,7 +10,7 @@ import { withTimeout } from "../../shared/deadline.ts";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import type { Sha256 } from "../../shared/ids.ts";
 import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../shared/runtime/application-place.ts";
-import { PoolCalls } from "./calls/pool-calls.ts";
+import { PoolCalls, type CallOptions } from "./calls/pool-calls.ts";
 import type { Files } from "./files.ts";
 import type { Consistency, PoolAccess, PoolEvent, Written } from "../commit/pool-access.ts";
 import type { IdempotencyKey, WriteOrigin } from "../store/store.ts";
@@ -88,15 +88,15 @@ export class AppPool implements Pool {
     const run = (): Promise<WriteResult<T>> => this.#write(from, nameOrRun, namedRun, trace);
     const outer = CheckedDbs.present;
     if (outer?.isWrite === true) {
-      slips.nested(placeOfCall(trace, null), outer.request);
-      // Without its trace, because no `await` is missing.
-      return this.#track("pool.write", from, () => afterOuter(outer).then(run), null);
+      const nestedAt = placeOfCall(trace, null);
+      slips.nested(nestedAt, outer.request);
+      return this.#track("pool.write", from, () => afterOuter(outer).then(run), { nestedAt });
     }
     if (from === null && PoolCalls.present?.mayRepeat === true)
       slips.keyless(placeOfCall(trace, null), PoolCalls.present.request);
     if (typeof nameOrRun === "string" && PoolCalls.present?.mayRepeat === true)
       slips.keyed("name", nameOrRun, () => placeOfCall(trace, null), PoolCalls.present.request);
-    if (typeof from !== "string") return this.#track("pool.write", from, run, trace);
+    if (typeof from !== "string") return this.#track("pool.write", from, run, { trace });
     const request = PoolCalls.present?.request ?? null;
     if (PoolCalls.present?.mayRepeat === true) slips.keyed("key", from, () => placeOfCall(trace, null), request);
     const runWithKey = async (): Promise<WriteResult<T>> => {
@@ -104,12 +104,12 @@ export class AppPool implements Pool {
       slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), { work: String(nameOrRun), request });
       return written;
     };
-    return this.#track("pool.write", from, runWithKey, trace);
+    return this.#track("pool.write", from, runWithKey, { trace });
   }
 
   read<T>(from: FastifyRequest | "linearizable" | "local", run: ReadRun<T>): Promise<T> {
     const trace = this.#watch?.reads.take() === true ? traceCall(READ) : null;
-    return this.#track("pool.read", from, () => this.#read(from, run, trace), trace);
+    return this.#track("pool.read", from, () => this.#read(from, run, trace), { trace });
   }
 
   on(event: PoolEvent, listener: () => void): () => void {
@@ -127,11 +127,14 @@ export class AppPool implements Pool {
   }
 
   /** A call without a request belongs to the one whose handler makes it. */
-  #track<T>(call: string, from: unknown, run: () => Promise<T>, trace: CallTrace | null): Promise<T> {
+  #track<T>(call: string, from: unknown, run: () => Promise<T>, options: CallOptions): Promise<T> {
     if (this.#watch === null) return run();
     const request = typeof from === "object" && from !== null ? (from as Partial<FastifyRequest>).raw : undefined;
     const own = request && this.#scopes.get(request)?.calls;
-    return (own ?? PoolCalls.present ?? this.#watch.background).track(call, run, { trace, isOwn: own !== undefined });
+    return (own ?? PoolCalls.present ?? this.#watch.background).track(call, run, {
+      ...options,
+      isOwn: own !== undefined,
+    });
   }
 
   async #write<T>(

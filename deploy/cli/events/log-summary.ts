@@ -259,6 +259,16 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`job ${text(fields["job"])} (${text(fields["id"])}) ran while the last primary hung`, fields),
     [SLIP_FAILED]: (fields) => {
       const { call, method } = fields;
+      if (fields["isNested"] === true)
+        return mistake(
+          `${method === undefined ? "" : `${requestOf(fields)}: `}${text(call)} failed inside another write`,
+          fields,
+        );
+      if (method === undefined && fields["request"] !== undefined && fields["isAwaited"] === false && call !== OWN_CODE)
+        return mistake(
+          `${prefixOf(fields["request"])}${text(call)} failed, and an \`await\` is missing before it`,
+          fields,
+        );
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${prefixOf(fields["request"])}${text(call)} failed, and no \`catch\` handles that`, fields);

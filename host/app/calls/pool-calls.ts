@@ -19,6 +19,8 @@ export interface Slip {
   readonly failure: { readonly error: unknown } | null;
   /** The call has its `await`, but nobody handles the failure of the function around it. */
   readonly isAwaited?: boolean;
+  /** The call is inside a write, where it cannot have an `await`. */
+  readonly isNested?: true;
 }
 
 /** Errors of one step of a job that nobody handles, by their promise. A step may outlast its attempt, and so they do. */
@@ -27,6 +29,7 @@ type StepErrors = Map<Promise<unknown>, unknown>;
 interface Running {
   readonly call: string;
   trace: CallTrace | null;
+  readonly nestedAt?: string | null | undefined;
   /** Whether the application named the request, so that the call cannot be one of a task that goes on for ever. */
   readonly isOwn: boolean;
   /** Of the step that has made the call. */
@@ -35,6 +38,8 @@ interface Running {
 
 export interface CallOptions {
   readonly trace?: CallTrace | null;
+  /** The place of a call inside a write. It has no `trace`, because no `await` is missing. */
+  readonly nestedAt?: string | null;
   readonly isOwn?: boolean;
   /** Hears if nobody handles the failure, but does not wait for the call. */
   readonly caller?: PoolCalls | null;
@@ -119,8 +124,10 @@ export class PoolCalls {
       const owner = PoolCalls.#presentOwner(OWN_CALLBACK);
       // An owner tells its failures apart by their promises.
       const key = Promise.resolve();
-      const isRequest = (PoolCalls.present?.request ?? null) !== null;
-      return owner === undefined ? null : { isRequest, hear: (error) => owner.unhandled(key, error) };
+      const calls = PoolCalls.present;
+      const isRequest = calls !== null && calls.request !== null;
+      const isAwaited = isRequest && !calls.#options.isOver();
+      return owner === undefined ? null : { isRequest, isAwaited, hear: (error) => owner.unhandled(key, error) };
     });
   }
 
@@ -192,11 +199,11 @@ export class PoolCalls {
   track<Value>(
     call: string,
     run: () => Promise<Value>,
-    { trace = null, isOwn = false, caller = null }: CallOptions = {},
+    { trace = null, nestedAt, isOwn = false, caller = null }: CallOptions = {},
   ): Promise<Value> {
     if (!this.#hasBegun) this.#options.onFirst?.();
     this.#hasBegun = true;
-    const running: Running = { call, trace, isOwn, step: steps.getStore() };
+    const running: Running = { call, trace, nestedAt, isOwn, step: steps.getStore() };
     const checked = this.#slips.size === 0 ? run : (): Promise<Value> => this.#unlessSlipped(running, run);
     const result = this.#run(running, checked, () => promise, caller ?? this);
     const promise: Promise<Value> = this.#isWatched(running) ? this.#watched(running, result) : result;
@@ -329,10 +336,12 @@ export class PoolCalls {
     }
   }
 
-  #ownerOf({ call, trace, step }: Running, own: Promise<unknown> | null): FailureOwner {
+  #ownerOf({ call, trace, nestedAt, step }: Running, own: Promise<unknown> | null): FailureOwner {
     return {
       unhandled: (promise, error) => {
-        const slip: Slip = { call, place: placeOfCall(trace, error), failure: { error }, isAwaited: promise !== own };
+        const place = nestedAt ?? placeOfCall(trace, error);
+        const nested = nestedAt !== undefined && { isNested: true as const };
+        const slip: Slip = { call, place, failure: { error }, isAwaited: promise !== own, ...nested };
         step?.set(promise, error);
         if (this.#options.isOver()) return this.#options.tell(slip);
         this.#slips.set(promise, slip);

@@ -72,9 +72,9 @@ export class SlipLog {
   }
 
   /** `request`: a text for a WebSocket; `null` for a timer or a listener. */
-  failed({ call, place, failure, isAwaited }: Slip, request: FastifyRequest | string | null): void {
+  failed({ call, place, failure, isAwaited, isNested }: Slip, request: FastifyRequest | string | null): void {
     const route = place === null && request !== null && typeof request === "object" ? placeOfRoute(request) : undefined;
-    const fields = { err: failure?.error, call, place, route, isAwaited, ...fieldsOf(request) };
+    const fields = { err: failure?.error, call, place, route, isAwaited, isNested, ...fieldsOf(request) };
     this.#log.error(fields, call === OWN_CALLBACK ? CALLBACK_FAILED : SLIP_FAILED);
   }
 

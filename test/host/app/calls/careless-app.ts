@@ -5,7 +5,7 @@ import { execFile, spawn } from "node:child_process";
 import { scrypt } from "node:crypto";
 import { lookup } from "node:dns";
 import { EventEmitter, once } from "node:events";
-import { createReadStream, createWriteStream, readFile } from "node:fs";
+import { createReadStream, createWriteStream, readFile, unlinkSync } from "node:fs";
 import { unlink, writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { PassThrough, Readable } from "node:stream";
@@ -82,6 +82,11 @@ export default (async (app, { pool }) => {
         socket.send("saved");
       });
     });
+    chat.get(
+      "/failing-chat",
+      { websocket: true },
+      (socket) => void socket.on("message", () => void pool.write(null, bad)),
+    );
     chat.get("/keyed-chat", { websocket: true }, (socket) => {
       socket.on("message", async (bytes: Buffer) => {
         const { id } = JSON.parse(String(bytes)) as { id?: string };
@@ -685,6 +690,13 @@ export default (async (app, { pool }) => {
     raw.writeHead(200).write("a,b");
     throw new TypeError("no such row");
   });
+  app.post("/late-clean-up", async () => void setTimeout(() => unlinkSync("/no/such/upload"), 5));
+  app.post("/throws-in-timer", () => new Promise(() => void setTimeout(() => assert.fail("too slow"), 5)));
+  app.post(
+    "/emits-in-timer",
+    () => new Promise(() => void setTimeout(() => new EventEmitter().emit("error", new Error("x")))),
+  );
+  app.post("/nested-failure", (request) => pool.write(request, () => void pool.write(request, "inner", bad)));
   app.post("/gives-up", async () => void setTimeout(() => assert.fail("on purpose")));
   app.post("/in-a-timer", async (request) => {
     await pool.write(request, (db) => void setTimeout(() => db.exec("delete from t")));

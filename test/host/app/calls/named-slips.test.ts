@@ -67,6 +67,23 @@ it("the log names a write that the listener of a WebSocket does not await, and n
   expect(summarizeLine(JSON.stringify(logged[0]), "host-a")?.text).toMatch(/^WebSocket \/hasty-chat: /);
 });
 
+it("the terminal asks for the `await` of a write that fails in the listener of a WebSocket", async () => {
+  const socket = new WebSocket(`${careless.address}/failing-chat`);
+  await once(socket, "open");
+  socket.send("note");
+  await until(() => logged.length > 0);
+  socket.close();
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`an \`await\` is missing before it at ${placeOf("/failing-chat", "pool.write")}`);
+});
+
+it("the terminal names the call of a write that fails inside another one, and asks for no `await`", async () => {
+  expect(await post("/nested-failure")).toBe("500");
+  await until(() => logged.length > 1);
+  const shown = summarizeLine(JSON.stringify(logged[1]), "host-a")?.text;
+  expect(shown).toContain(`failed inside another write at ${placeOf("/nested-failure", "pool.write")}`);
+});
+
 it("the log gives the listener of a WebSocket advice on its key that works there", async () => {
   const socket = new WebSocket(`${careless.address}/keyed-chat`);
   await once(socket, "open");
@@ -118,7 +135,10 @@ it.each([
   ["/typo-in-stream", "500"],
   ["/typo-in-request", "500"],
   ["/typo-at-close", "200"],
-])("a typo in a listener ends no host, and the terminal names its path and line: %s", async (path, status) => {
+  ["/late-clean-up", "200"],
+  ["/throws-in-timer", "500"],
+  ["/emits-in-timer", "500"],
+])("a slip in a listener or timer ends no host, and the terminal names its path and line: %s", async (path, status) => {
   expect(await post(path)).toBe(status);
   await until(() => logged.length > 0);
   const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
