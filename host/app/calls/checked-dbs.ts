@@ -7,6 +7,7 @@ import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/
 import { findObjectText } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
+import { isChangeList } from "./dropped-jobs.ts";
 import { InnerPromises } from "./inner-promises.ts";
 import type { SlipLog } from "./slip-log.ts";
 import { dropsStatement } from "./source/source-text.ts";
@@ -27,6 +28,7 @@ interface Call {
   readonly given: (...values: never[]) => unknown;
   readonly request: string | null;
   isOver: boolean;
+  hasUsedDb: boolean;
   /** Whether a statement of it may have inserted a row. */
   hasInserted: boolean;
   /** Statements that it has prepared and not run. */
@@ -81,6 +83,7 @@ export class CheckedDbs {
       given,
       request: use.request,
       isOver: false,
+      hasUsedDb: false,
       hasInserted: false,
       unused: 0,
       isTold: false,
@@ -112,6 +115,8 @@ export class CheckedDbs {
     if (use.trace && use.isWrite && (value instanceof Map || value instanceof Set))
       this.#slips.emptied(value, placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
+    if (use.trace && use.isWrite && !call.hasUsedDb && isSql(value))
+      this.#slips.returnedSql(placeOfCall(use.trace, null), use.request);
     use.isDone = !(value instanceof Promise);
     return value;
   }
@@ -133,6 +138,7 @@ export class CheckedDbs {
       this.#guard(call, () => {
         if (values.length > 0 && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
+        call.hasUsedDb = true;
         db.exec(sql);
         call.hasInserted = true;
         if (this.#isOfUser) this.#lookForObjects(sql, [], exec);
@@ -150,6 +156,7 @@ export class CheckedDbs {
 
   #statement(sql: string, statement: Statement, call: Call): Statement {
     let isUsed = false;
+    call.hasUsedDb = true;
     call.unused += 1;
     const checked = <Result>(run: (...parameters: Values) => Result) => {
       const callee = (...parameters: Values): Result => {
@@ -257,3 +264,7 @@ function refuseIterator(): never {
 /** An object of options, as node:sqlite takes it, is no value. Nor are the index and the list that `texts.map(db.prepare)` passes. */
 const areValues = ([first, second]: readonly unknown[]): boolean =>
   Array.isArray(first) || (first !== undefined && typeof first !== "object" && !Array.isArray(second));
+
+/** A text, a statement as jobs write it, or a list of those. */
+const isSql = (value: unknown): boolean =>
+  [[value], value, Array.isArray(value) ? value[0] : null].some((list) => isChangeList(list));

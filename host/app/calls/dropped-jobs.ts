@@ -77,13 +77,17 @@ export function findDroppedJobs(job: Maker["job"]): void {
 
 const CHANGE = /^\s*(?:insert|replace|update|delete)\s/i;
 
+/** Returns whether the value is a statement as jobs write it: a list of SQL and its values. */
+export function isChangeList(value: unknown): boolean {
+  // The SQL of `newJob` is a getter, and has its own warning.
+  const sql: unknown = Array.isArray(value) ? Object.getOwnPropertyDescriptor(value, 0)?.value : null;
+  return typeof sql === "string" && CHANGE.test(sql);
+}
+
 /** Call it for a job that has returned `result` without a call of `complete`. */
 export function findReturnedStatement(name: string, result: unknown, declaredAt: string | null = null): void {
   const watch = shared[KEY];
-  if (watch === undefined || !Array.isArray(result)) return;
-  // The SQL of `newJob` is a getter, and has its own warning.
-  const sql: unknown = Object.getOwnPropertyDescriptor(result, 0)?.value;
-  if (typeof sql !== "string" || !CHANGE.test(sql) || watch.places.has(name) || watch.places.size >= MAX_PLACES) return;
+  if (watch === undefined || !isChangeList(result) || watch.places.has(name) || watch.places.size >= MAX_PLACES) return;
   watch.places.add(name);
   watch.tell({
     place: declaredAt && placeOfProperty(declaredAt, name),

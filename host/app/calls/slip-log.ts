@@ -129,6 +129,12 @@ export class SlipLog {
     if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
+  /** No error, because the text may be meant as a result. */
+  returnedSql(place: string | null, request: string | null): void {
+    const reason = "the function of pool.write has returned SQL. Run it, as in db.prepare(sql).run(values)";
+    if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
+  }
+
   /** No error, because programs may rely on it. */
   unrun(place: string | null, request: string | null): void {
     const reason = "the function of pool.write prepares a statement and drops it. Call .run() on it";

@@ -308,6 +308,8 @@ export default (async (app, { pool }) => {
     await write(request, add("destructured"));
     return await read(request, () => "ok");
   });
+  app.post("/returned-list", (request) => pool.write(request, () => [INSERT, "listed"]));
+  app.post("/returned-sql", (request) => pool.write(request, () => "delete from t"));
   app.post("/uncalled", (request) => pool.write(request, () => add("uncalled")));
   app.post("/unrun", async (request) => {
     await pool.write(request, (db) => {

@@ -25,6 +25,8 @@ it.each([
   ["/value-of-read", "pool.read returns the rows themselves", "{ value }"],
   ["/query-by-run", "run() returns no rows", "pool.read"],
   ["/uncalled-query", "as in all()", "pool.read"],
+  ["/returned-list", "has returned SQL", "pool.write"],
+  ["/returned-sql", "has returned SQL", "pool.write"],
   ["/unreturned-id", "Write `return`", "pool.write"],
   ["/id-of-upsert", "that of another row", "lastInsertRowid"],
   ["/id-of-nothing", "that of another row", "lastInsertRowid"],
