@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { Command, CommanderError, type Option } from "commander";
+import { Command, CommanderError, Option } from "commander";
 import { HotspareError, isDenied, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { placeOfCrash } from "../../shared/runtime/application-place.ts";
 import { programVersion } from "../../shared/runtime/program-version.ts";
@@ -128,9 +128,18 @@ async function assemble(
   const wanted = commandNameIn(args);
   for (const { name, summary, load } of commands) {
     const command = program.command(name).summary(summary).description(summary);
-    if (name === wanted) (await load())(command, context);
+    if (name !== wanted) continue;
+    (await load())(command, context);
+    acceptYes(command);
   }
   return program;
+}
+
+/** People cannot know which commands ask, so those that do not ask accept the answer, too. */
+function acceptYes(command: Command): void {
+  for (const below of command.commands) acceptYes(below);
+  if (command.commands.length === 0 && command.options.every(({ long }) => long !== "--yes"))
+    command.addOption(new Option("--yes").hideHelp());
 }
 
 function emptyProgram({ print, warn, env }: CommandContext, args: readonly string[]): Command {

@@ -222,6 +222,14 @@ describe("config", () => {
   });
 });
 
+it.each([[["switchover"]], [["pool", "attach", "main"]]])(
+  "the command %j asks nothing, and accepts --yes",
+  async (args) => {
+    const { err } = await hotspare([...args, "--yes", "--config", "missing.yaml"]);
+    expect(err).toContain("HS_CONFIG_UNREADABLE");
+  },
+);
+
 it("a command says that only the last value of a repeated option counts", async () => {
   const { err } = await hotspare(["config", "check", "--config", "one.yaml", "--config=other.yaml"]);
   expect(err).toContain("only the last --config counts");

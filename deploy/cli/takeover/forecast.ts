@@ -233,7 +233,8 @@ function placeText(pool: PoolId, able: readonly HostHealth[], at: number, { conf
   if (own !== undefined && placeIn(writtenPreferred, own.host) > placeIn(writtenPreferred, before.host))
     return `later than ${before.host} in preferred`;
   const loads = [own, before].map((health) => (health ? loadOf(health.host, pool, carriers) : 0));
-  if (loads[0] !== loads[1]) return `it serves ${loads[0]} other pools, ${before.host} ${loads[1]}`;
+  if (loads[0] !== loads[1])
+    return `it serves ${loads[0]} other ${loads[0] === 1 ? "pool" : "pools"}, ${before.host} ${loads[1]}`;
   if (slot < slotOf(before, pool)) return `it has applied slot ${slot}, ${before.host} ${slotOf(before, pool)}`;
   const isListed = own !== undefined && preferred.includes(own.host);
   return isListed ? `equal, but later than ${before.host} in preferred` : `equal, but after ${before.host} by name`;
