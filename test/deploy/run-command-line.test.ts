@@ -166,6 +166,7 @@ describe("version", () => {
       hotspare: expect.any(String),
       node: process.versions.node,
       sqlite: expect.any(String),
+      zstd: "node:zlib",
       platform: expect.any(String),
     });
   });

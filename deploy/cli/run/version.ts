@@ -1,5 +1,6 @@
 /** `hotspare version`: shows the versions to name in a report. */
 import type { Command } from "commander";
+import { zstd } from "../../../shared/formats/checkpoint/compression.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { withExample, withJson, type CommandContext, type JsonOption } from "../terminal/command.ts";
 
@@ -10,6 +11,7 @@ export function versionCommand(command: Command, { print }: CommandContext): voi
       hotspare: programVersion(),
       node: process.versions.node,
       sqlite: process.versions["sqlite"] ?? "none",
+      zstd: zstd.name,
       platform: `${process.platform}-${process.arch}`,
     };
     print(json ? JSON.stringify(versions) : readable(versions));
