@@ -83,7 +83,8 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
   if (missing.length > 0 && !yes && !(await agrees(missing, context))) return print("Nothing was created.");
   // Nobody may read the output of a script.
   const isUnread = yes && (json || context.screen === null);
-  for (const part of missing) if (isUnread && part.includes(ANOTHER_SECRET)) context.warn(`missing: ${part}`);
+  for (const part of missing)
+    if (isUnread && part.includes(ANOTHER_SECRET)) context.warn(`hotspare: init creates ${part}`);
   const { config, vaultId, made } = await patiently(context, "testing the vault", () => initCluster(options));
   if (json) return print(JSON.stringify({ file: config.file, vaultId, made }));
   for (const part of made) print(`created ${part}`);
