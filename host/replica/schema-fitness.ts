@@ -39,7 +39,7 @@ interface Judged {
 
 /** The trials take at most this part of the time. */
 const PAUSE_FACTOR = 20;
-/** After a failed entry the host is no candidate, and somebody waits who has corrected the rows. */
+/** After a failed trial somebody waits who has corrected the rows, or has made room. */
 const FAILED_PAUSE_FACTOR = 3;
 const MIN_PAUSE_MS = 60_000;
 const MAX_TRIAL_MS = 3_600_000;
@@ -180,7 +180,7 @@ export class SchemaFitness {
     this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
     const nowMs = clock.monotonicMs();
     this.#trialMs = failure === null ? Math.round(nowMs - beganMs + publishMs) : null;
-    const factor = isRefused ? FAILED_PAUSE_FACTOR : PAUSE_FACTOR;
+    const factor = failure === null ? PAUSE_FACTOR : FAILED_PAUSE_FACTOR;
     this.#nextTrialMs = nowMs + Math.max(MIN_PAUSE_MS, factor * (nowMs - beganMs));
     onTried();
   }

@@ -73,16 +73,19 @@ test("a standby is ready only after the first trial of its schema entries, and r
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
 });
 
-test("a standby repeats a failed trial after a minute, also if a busy machine has stretched it", async () => {
-  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
-  fitness.judge(store);
-  await clock.pass(15_000);
-  asked[0]?.reject(REFUSED);
-  await settled();
-  await clock.pass(60_000);
-  fitness.judge(store);
-  expect(asked).toHaveLength(2);
-});
+test.each([REFUSED, FULL])(
+  "a standby repeats a trial a minute after $code, also if a busy machine has stretched it",
+  async (error) => {
+    const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+    fitness.judge(store);
+    await clock.pass(15_000);
+    asked[0]?.reject(error);
+    await settled();
+    await clock.pass(60_000);
+    fitness.judge(store);
+    expect(asked).toHaveLength(2);
+  },
+);
 
 test("a standby repeats its trial at once if another host has taken the pool and given it back", async () => {
   const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
