@@ -98,15 +98,17 @@ function matchColumns(
     .toSorted((one, other) => one.pk - other.pk)
     .map(({ name }) => name);
   const order = key.map((name) => `${quoteName(name)} collate binary`).join(", ");
+  // A column of the file may have one of these names, and then hides the rowid.
+  const rowid = ["rowid", "_rowid_"].find((free) => !found.some(({ name }) => same(name, free))) ?? "oid";
   const asFound = columns.map((name) => {
     if (carriesTime && name === "last_ms") return `${CARRIED_TIME} as last_ms`;
-    return name === fromRowid?.name ? `rowid as ${quoteName(name)}` : quoteName(name);
+    return name === fromRowid?.name ? `${rowid} as ${quoteName(name)}` : quoteName(name);
   });
   return {
     name: table,
     columns,
     key,
-    sourceSql: `select ${asFound.join(", ")} from main.${quoteName(table)} order by ${fromRowid ? "rowid" : order}`,
+    sourceSql: `select ${asFound.join(", ")} from main.${quoteName(table)} order by ${fromRowid ? rowid : order}`,
     stateSql: `select ${columns.map(quoteName).join(", ")} from main.${quoteName(table)} order by ${order}`,
   };
 }

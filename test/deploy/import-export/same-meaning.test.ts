@@ -39,6 +39,12 @@ test.each([
   ["a subquery in a view", `${VISITS} create view v as select ${COUNT} as n from users`, "", "select n from v"],
   ["a search with a ranking of its own", RANKED, "", "select rowid from s where s match 'dog' order by rank"],
   ["a search for a key that ignores case", NAMES, "", "select name from users where name = 'ANN'"],
+  [
+    "a column with the name rowid",
+    "create table sales (rowid integer, item text); insert into sales values (1, 'a'), (2, 'b'), (1, 'c')",
+    "",
+    "select rowid, item from sales",
+  ],
   ["a join of the application", VISITS, "", "select count(*) from users join visit on user_id = id"],
   [
     "a subquery in a trigger",
