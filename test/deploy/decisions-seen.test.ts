@@ -63,3 +63,10 @@ test("the doctor does not look for a removed node, though this copy of the file 
   ]);
   expect(after).toContainEqual(expect.stringContaining("host-b writes to the vault"));
 });
+
+test("the doctor names a pool of the file whose id was forgotten", async () => {
+  const added = [{ id: "shop", app: "spaces", routes: [{ host: "shop.test", path: "/" }], preferred: [] }];
+  const pools = { added, exported: [], alone: [], forgotten: ["main"] };
+  nodes.decisions = { ...nodes.decisions, revision: 3, pools };
+  expect((await nodes.run(["doctor"])).out).toContain("has pool main, but no host serves that entry");
+});

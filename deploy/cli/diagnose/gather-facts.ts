@@ -77,6 +77,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     config,
     unwritten: unwrittenEntries(file, config),
     undeleted: [...file.hosts, ...file.proxies].map(({ id }) => id).filter((id) => !isIn(id)),
+    forgotten: file.pools.map(({ id }) => id).filter((id) => config.pools.every((pool) => pool.id !== id)),
     wallMs: context.clock.wallMs(),
     own,
     outgoingPorts: readOutgoingPorts(),

@@ -47,6 +47,7 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     ...(mayRestart ? copies(facts).map(careful) : []),
     ...unwrittenLists(facts),
     ...undeletedNodes(facts),
+    ...forgottenPools(facts),
     ...viewLines(facts, SUBJECT),
     ...(mayRestart ? restarts(view).map(careful) : []),
     ...machines(config),
@@ -105,6 +106,15 @@ const undeletedNodes = ({ config, undeleted = [] }: DoctorFacts): readonly Findi
           `delete ${undeleted.join(", ")} from the file of each machine`,
         ),
       ];
+
+const forgottenPools = ({ config, forgotten = [] }: DoctorFacts): readonly FindingLine[] =>
+  forgotten.map((pool) =>
+    warning(
+      SUBJECT,
+      `${config.file} has pool ${pool}, but no host serves that entry, because hotspare pool forget has taken this id out`,
+      `delete pool ${pool} from the file of each machine. If it is meant as a new pool, give it another id there`,
+    ),
+  );
 
 function copies(facts: DoctorFacts): readonly FindingLine[] {
   const { config, status, vault } = facts;

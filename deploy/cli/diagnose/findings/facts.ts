@@ -157,6 +157,8 @@ export interface DoctorFacts {
   readonly unwritten?: UnwrittenEntries;
   /** Nodes that a command has removed, and that the file still has. */
   readonly undeleted?: readonly string[];
+  /** The same for pools. */
+  readonly forgotten?: readonly string[];
   readonly wallMs: number;
   /** Ids of the nodes on this machine. */
   readonly own: ReadonlySet<string>;
