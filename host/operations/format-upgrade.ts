@@ -54,7 +54,7 @@ export class FormatUpgrade {
     if (problems.length > 0) throw new HotspareError("HS_UPGRADE_WAITS", { reason: problems.join("; ") });
     if (dryRun) return { from, to, raised: false, slot: 0 };
     const { slot } = await pool.raiseFormat(to);
-    this.#options.log.info({ pool: pool.id, from, to, slot }, "the record format of the pool was raised");
+    this.#options.log.info({ from, to, slot }, "the record format of the pool was raised");
     return { from, to, raised: true, slot };
   }
 

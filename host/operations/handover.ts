@@ -267,7 +267,7 @@ export class Handover {
       return serving;
     const now =
       serving === null
-        ? "No host has served it in time. Except during a maintenance, the proxies wait for this one, or choose another"
+        ? "No host has said in time that it serves. Except during a maintenance, the proxies wait for this one, or choose another"
         : `${serving.owner} serves it now`;
     // Each attempt has a temporary file with another name.
     const distinct = new Map(failures.map((text) => [text.replaceAll(/[0-9a-f]{32}/g, ""), text]));

@@ -160,7 +160,7 @@ export class OpenedPool {
       probe: dependencies.probe,
       client,
       clock,
-      log,
+      log: this.#log,
     });
     if (runner !== null) runner.giveUp = (cause, to) => this.operations.giveUp(cause, to).catch(() => false);
   }
