@@ -13,6 +13,7 @@ import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
 import { Semaphore } from "../../shared/runtime/semaphore.ts";
+import { leaveInTurns } from "./leave-in-turns.ts";
 import { PoolLifecycle } from "./pool-lifecycle.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { PoolHandlers } from "../control/control-handlers.ts";
@@ -155,14 +156,15 @@ export class PoolScheduler {
   }
 
   /**
-   * Hands all pools over to other hosts at the same time, as far as any are eligible. The pools refuse takeover orders
+   * Hands all pools over to other hosts, as far as any are eligible. The pools refuse takeover orders
    * from the beginning; `prepare` runs before the handovers.
    */
   async leave(cause: string, prepare: () => Promise<void>): Promise<void> {
     this.#isEnding = true;
     for (const { pool, executor } of this.#lifecycles.values()) executor?.retire(pool);
     await prepare();
-    await Promise.all([...this.#lifecycles.values()].map((lifecycle) => lifecycle.leave(cause)));
+    const { clock } = this.#options;
+    await leaveInTurns([...this.#lifecycles.values()], { status: this.status(clock.monotonicMs()), cause, clock });
   }
 
   async close(): Promise<void> {

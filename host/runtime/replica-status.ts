@@ -10,10 +10,12 @@ import type { Replica } from "../replica/replica.ts";
 export interface ReplicaStatus {
   readonly report: PoolReport;
   readonly statusFileEntry: HostStatusFile["pools"][number];
+  /** Time since the last record; absent: this host does not serve the pool. */
+  readonly idleMs?: number;
 }
 
 export interface ReplicaStatusSource {
-  readonly replica: Pick<Replica, "report" | "state">;
+  readonly replica: Pick<Replica, "report" | "state" | "logTimeMs">;
   readonly checkpoints: Pick<PoolCheckpoints, "hashes" | "restored">;
   /** Returns what this host has for a pool without data; absent: the pool runs no server. */
   readonly firstData?: () => FirstDataReport | undefined;
@@ -34,6 +36,7 @@ export function replicaStatusOf(
   const first = firstData?.();
   return {
     report,
+    ...(report.serving && { idleMs: replica.logTimeMs - report.logTimeMs }),
     statusFileEntry: {
       pool,
       role,

@@ -168,7 +168,8 @@ export class ThreadExecutor implements PoolExecutor {
     const ageMs = Math.max(0, nowMs - atMs);
     const tickMs = Number(Atomics.load(this.#tick, 0)) / MICROS_PER_MS;
     const tickAgeMs = Math.max(0, nowMs - tickMs);
-    return pools.map(({ report, statusFileEntry }) => ({
+    return pools.map(({ report, statusFileEntry, ...rest }) => ({
+      ...rest,
       report: { ...report, lagMs: report.role === "primary" ? report.lagMs : report.lagMs + ageMs, tickAgeMs },
       statusFileEntry: { ...statusFileEntry, tick: Math.round(tickMs) },
     }));

@@ -1,4 +1,4 @@
-/** Limits how many pools open at once: each thread uses a processor for a while, and other pools are already being served. */
+/** Limits how much work runs at once, such as pools that open while others are being served. */
 export class Semaphore {
   readonly #waiting: (() => void)[] = [];
   #free: number;

@@ -1,6 +1,6 @@
 /**
  * 99 idle pools are added to the configuration of a busy cluster. All become served, and no request to the busy pool
- * fails, also if the nodes use TLS among themselves, where each new connection costs far more.
+ * fails, also if the nodes use TLS among themselves, where each new connection costs far more. The host with most of them then stops.
  */
 import { spawn } from "node:child_process";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -59,13 +59,7 @@ test.each([
       shape.busy === 0 ? PATIENCE : { ...PATIENCE, limitMs: STARVED_MS },
     );
   await served(1);
-  const answer = await fetch(`${nodes.url()}/spaces/${SPACE}`, {
-    method: "PUT",
-    headers: { "content-type": "application/json" },
-    body: "{}",
-  });
-  expect(answer.status).toBe(201);
-  const writers = new Writers({ url: () => nodes.url(), clients: 4, space: SPACE, restMs: 20 });
+  const writers = await startWriters(nodes, SPACE);
 
   const busy = Array.from({ length: shape.busy }, () => spawn("sh", ["-c", SPIN], { stdio: "ignore" }));
   onTestFinished(() => busy.forEach((one) => one.kill("SIGKILL")));
@@ -86,4 +80,41 @@ test.each([
   process.stderr.write(
     `99 pools added ${shape.connections}: served after ${tookS.toFixed(0)} s; ${written.length} writes to the busy pool, none failed, longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
   );
+  if (shape.busy === 0) await stopFullestHost(nodes);
 });
+
+async function startWriters(nodes: Nodes, space: string): Promise<Writers> {
+  const answer = await fetch(`${nodes.url()}/spaces/${space}`, {
+    method: "PUT",
+    headers: { "content-type": "application/json" },
+    body: "{}",
+  });
+  expect(answer.status).toBe(201);
+  return new Writers({ url: () => nodes.url(), clients: 4, space, restMs: 20 });
+}
+
+/** Stops the host that serves most pools, with the busy one among them. It hands each one over, and no request fails. */
+async function stopFullestHost(nodes: Nodes): Promise<void> {
+  const { pools } = await nodes.status();
+  const [fullest = []] = [...Map.groupBy(pools, ({ primary }) => primary).values()].toSorted(
+    (a, b) => b.length - a.length,
+  );
+  const host = String(fullest[0]?.primary);
+  if (fullest.every(({ id }) => id !== "busy")) await nodes.command("switchover", "--pool", "busy", "--to", host);
+  const writers = await startWriters(nodes, "stop");
+  await until(() => writers.acknowledged.length > 0);
+  const begun = performance.now();
+  await nodes.signal(host, "SIGTERM");
+  await until(async () => {
+    const status = await nodes.status();
+    return status.pools.every(({ state, primary }) => state === "serving" && primary !== host);
+  }, PATIENCE);
+  const tookS = (performance.now() - begun) / 1000;
+  await writers.stop();
+  const handed = nodes.log(host).match(/"cause":"the host stops".*"the pool was handed over"/g)?.length ?? 0;
+  process.stderr.write(
+    `a host with ${fullest.length} pools stopped: ${handed} handed over, all served after ${tookS.toFixed(0)} s; longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
+  );
+  expect(writers.failures).toEqual([]);
+  expect(nodes.log(host)).not.toContain("the pool was not handed over");
+}
