@@ -7,11 +7,13 @@ import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
-import { FILES_ARE_LOST } from "./pool-findings.ts";
 import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../status-view.ts";
 
 /** Work of a host that takes long, such as a schema entry or its trial. */
 const PASSING = /^[^:]+: it (?:still tries schema entry |[^:]+ for \d+ s$)/;
+
+/** Only a primary looks for them. */
+export const FILES_ARE_LOST = "The vault has lost stored files.";
 
 export function nodeFindings(status: JudgedView): readonly Finding[] {
   const isExplained = explained(status);

@@ -5,6 +5,7 @@ import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts"
 import { lastingError, passingError, trouble, type FindingLine } from "./finding-line.ts";
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
+import { FILES_ARE_LOST } from "./node-findings.ts";
 import { hostsBack, isOffline } from "./silent-findings.ts";
 import { FAILS_WRITES, HANGS, STARTS_LONG } from "../../../shared/wire/program-report.ts";
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
@@ -304,8 +305,6 @@ export const stepsDuringWork = (pool: string): readonly Step[] => [
 ];
 
 const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
-/** Only a primary looks for them. */
-export const FILES_ARE_LOST = "The vault has lost stored files.";
 
 /** Such a warning also ends when the pool is not served at all, which is no all-clear. */
 export const warnsOfServed = (headline: string): boolean =>
