@@ -1,14 +1,12 @@
 /**
  * Keeps a host alive after a typo in a listener, or in the callback of a timer or of `node:fs` and the like, which would end one host after the other. An error that an
- * application throws on purpose in a timer after the response, or outside a request, still ends the process, because programs rely on that.
+ * application throws on purpose in a timer, or outside a request, still ends the process, because programs rely on that.
  */
 import type { EventEmitter } from "node:events";
 import { isOfOwnCallback, isOfOwnTick, placeInApplication } from "./application-place.ts";
 
 interface SlipHearer {
   readonly isRequest: boolean;
-  /** Whether a client still waits. After a crash a proxy would send its request to the next host. */
-  readonly isAwaited: boolean;
   readonly hear: (error: Error) => void;
 }
 
@@ -66,13 +64,13 @@ export function catchListenerSlips(emitter: EventEmitter, { around, hear }: List
 const isTypo = (error: NodeJS.ErrnoException): boolean =>
   SLIPS.some((kind) => error instanceof kind) || error.code === "ERR_HTTP_HEADERS_SENT";
 
-function isSlip(error: NodeJS.ErrnoException, { isRequest, isAwaited }: SlipHearer): boolean {
+function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolean {
   const { stack = "", code = "", syscall = "" } = error;
-  const isOfRequest = isRequest && (isAwaited || OF_PATH.test(code));
+  const isWrongPath = isRequest && OF_PATH.test(code);
   if (isOfOwnCallback(error))
-    return isTypo(error) || isOfRequest || (isRequest && !stack.includes("node:internal/timers"));
-  if (isOfOwnTick(error)) return isTypo(error) || isOfRequest;
+    return isTypo(error) || isWrongPath || (isRequest && !stack.includes("node:internal/timers"));
+  if (isOfOwnTick(error)) return isTypo(error) || isWrongPath;
   if (OF_CONNECTING.test(syscall)) return isRequest;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
-  return isRequest && OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
+  return isWrongPath && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

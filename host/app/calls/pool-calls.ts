@@ -124,10 +124,8 @@ export class PoolCalls {
       const owner = PoolCalls.#presentOwner(OWN_CALLBACK);
       // An owner tells its failures apart by their promises.
       const key = Promise.resolve();
-      const calls = PoolCalls.present;
-      const isRequest = calls !== null && calls.request !== null;
-      const isAwaited = isRequest && !calls.#options.isOver();
-      return owner === undefined ? null : { isRequest, isAwaited, hear: (error) => owner.unhandled(key, error) };
+      const isRequest = (PoolCalls.present?.request ?? null) !== null;
+      return owner === undefined ? null : { isRequest, hear: (error) => owner.unhandled(key, error) };
     });
   }
 

@@ -693,11 +693,6 @@ export default (async (app, { pool }) => {
     throw new TypeError("no such row");
   });
   app.post("/late-clean-up", async () => void setTimeout(() => unlinkSync("/no/such/upload"), 5));
-  app.post("/throws-in-timer", () => new Promise(() => void setTimeout(() => assert.fail("too slow"), 5)));
-  app.post(
-    "/emits-in-timer",
-    () => new Promise(() => void setTimeout(() => new EventEmitter().emit("error", new Error("x")))),
-  );
   app.post("/nested-failure", (request) => pool.write(request, () => void pool.write(request, "inner", bad)));
   app.post("/gives-up", async () => void setTimeout(() => assert.fail("on purpose")));
   app.post("/in-a-timer", async (request) => {

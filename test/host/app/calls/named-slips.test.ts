@@ -138,8 +138,6 @@ it.each([
   ["/typo-in-request", "500"],
   ["/typo-at-close", "200"],
   ["/late-clean-up", "200"],
-  ["/throws-in-timer", "500"],
-  ["/emits-in-timer", "500"],
 ])("a slip in a listener or timer ends no host, and the terminal names its path and line: %s", async (path, status) => {
   expect(await post(path)).toBe(status);
   await until(() => logged.length > 0);
