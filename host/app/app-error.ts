@@ -55,10 +55,12 @@ export function noteError(request: FastifyRequest, error: unknown): void {
   unjudged.set(request, error);
 }
 
-/** Call it for each answer. Logs an error for which the application's own handler answers with 5xx, or which is surely a bug. */
+/** Call it for each answer. Logs an error for which the application's own handler answers with 5xx or 2xx, or which is surely a bug. */
 export function logHandledError(request: FastifyRequest, { statusCode }: FastifyReply): void {
   const error = unjudged.get(request);
-  if ((statusCode >= 500 || isBug(error)) && unjudged.delete(request)) logIfMistake(error, request, 500);
+  // A handler that forgets `reply.code` answers with 200.
+  const isHidden = statusCode < 300 && error instanceof Error && statusOf(error) === null;
+  if ((statusCode >= 500 || isHidden || isBug(error)) && unjudged.delete(request)) logIfMistake(error, request, 500);
 }
 
 /** Logs the error to which the application's own handler gives no answer. */

@@ -116,6 +116,7 @@ it.each<[object, number]>([
 it.each([
   [500, 1],
   [400, 0],
+  [200, 1],
   ["throws", 1],
 ] as const)(
   "an error for which the application's own handler gives %s has %i line in the log",
