@@ -91,6 +91,11 @@ export class ClusterClient {
     return effectiveConfig(this.#file, this.#decisions);
   }
 
+  /** The pools of this copy of the file, also those that were forgotten. */
+  get writtenPools(): Config["pools"] {
+    return this.#file.pools;
+  }
+
   close(): void {
     this.#client.close();
   }

@@ -11,7 +11,7 @@ import { readSecretEntries, readSecretText } from "../../../shared/config/read-s
 import { reasonOf } from "../../../shared/errors.ts";
 import { heirIn } from "../../../shared/vault/folder-owner.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
-import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
+import { NO_DECISIONS, poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
 import { systemSockets, type NodeSockets } from "../../../shared/net/sockets.ts";
 import { tlsConcerns } from "../../../shared/tls/tls-concerns.ts";
 import { readTlsMaterial } from "../../../shared/tls/tls-material.ts";
@@ -77,7 +77,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     config,
     unwritten: unwrittenEntries(file, config),
     undeleted: [...file.hosts, ...file.proxies].map(({ id }) => id).filter((id) => !isIn(id)),
-    forgotten: file.pools.map(({ id }) => id).filter((id) => config.pools.every((pool) => pool.id !== id)),
+    forgotten: file.pools.map(({ id }) => id).filter((id) => poolDecisions(snapshot.decisions).forgotten.includes(id)),
     wallMs: context.clock.wallMs(),
     own,
     outgoingPorts: readOutgoingPorts(),

@@ -84,13 +84,22 @@ export const poolAdd: CommandOperation<AddOptions> = {
 };
 
 /** `null`: the cluster has it already. @throws {HotspareError} if it cannot be added, or was added otherwise. */
-function newPool({ client: { config }, pool, snapshot, options }: PoolOrder<AddOptions>): PoolRegistration | null {
-  const exported = exportEntry(poolDecisions(snapshot.decisions), pool);
+function newPool({ client, pool, snapshot, options }: PoolOrder<AddOptions>): PoolRegistration | null {
+  const { config, writtenPools } = client;
+  const decided = poolDecisions(snapshot.decisions);
+  const exported = exportEntry(decided, pool);
   if (exported !== null) {
     const reason = `pool ${pool} was ${exportedText(exported)}. Run hotspare pool attach ${pool} to bring it back`;
     throw new HotspareError("HS_DECISION_REFUSED", { reason });
   }
+  const written = writtenPools.find(({ id }) => id === pool);
   const known = config.pools.find(({ id }) => id === pool);
+  // The entry of the file counts again as soon as the pool is no longer forgotten.
+  if (written !== undefined && decided.forgotten.includes(pool)) {
+    const said = addedPool(pool, options);
+    if (said === null) return { id: pool, app: written.writtenApp, routes: [...written.routes], preferred: [] };
+    if (known !== undefined) return said;
+  }
   if (known !== undefined) {
     const said = addedPool(pool, options);
     if (said !== null) requireSame(config, known, said);

@@ -25,7 +25,7 @@ export const poolForget: CommandOperation = {
       question: `Forget pool ${pool} in this cluster?`,
       effects: [
         `The cluster removes pool ${pool} from its configuration.`,
-        "Its folder stays in the vault, and can be attached again.",
+        "Its folder stays in the vault, and `hotspare pool add` brings it back.",
       ],
       button: `Forget ${pool}`,
       isDone: poolDecisions(snapshot.decisions).forgotten.includes(pool),

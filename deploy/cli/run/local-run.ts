@@ -218,14 +218,18 @@ class LocalRun {
     const beganMs = this.#clock.monotonicMs();
     let servedMs = Number.POSITIVE_INFINITY;
     for (let told = false; !signal.aborted;) {
-      const pools = await this.#pools();
+      const { pools, proxies } = await clusterStatus(this.#config, { sockets: this.#sockets, clock: this.#clock });
+      const isOwn = (proxy: string): boolean => this.#nodes.all.some(({ id }) => id === proxy);
+      const haveStarted = proxies.every(({ id, health }) => health === "up" || !isOwn(id));
       const isServed = pools.every((pool) => isAsWanted(pool) && this.#hasServer(pool));
       if (isServed) servedMs = Math.min(servedMs, this.#clock.monotonicMs());
       const isAlone = this.#config.hosts.length === 1 || this.#clock.monotonicMs() - servedMs > STANDBY_MS;
-      if (isServed && (isAlone || pools.every(isKept))) return pools;
-      const late = !isServed && this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
-      if (late && !told) this.#report.note(`not served after ${PATIENCE_MS / 1000} s. Check the logs in ${this.#logs}`);
-      told ||= late;
+      if (isServed && (isAlone || (haveStarted && pools.every(isKept)))) return pools;
+      const isLate = !isServed && this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
+      const late = `not served after ${PATIENCE_MS / 1000} s. Run hotspare doctor, or check the logs in ${this.#logs}`;
+      const obstacle = forgottenText(pools) ?? (isLate ? late : null);
+      if (obstacle !== null && !told) this.#report.note(obstacle);
+      told ||= obstacle !== null;
       await sleep(this.#clock, POLL_MS, signal).catch(() => undefined);
     }
     return [];
@@ -240,10 +244,6 @@ class LocalRun {
   #hasServer({ id, state, program }: PoolStatus): boolean {
     const needsOne = state === "serving" && this.#config.pools.some((pool) => pool.id === id && pool.run !== null);
     return !needsOne || program?.state === "answers";
-  }
-
-  async #pools(): Promise<readonly PoolStatus[]> {
-    return (await clusterStatus(this.#config, { sockets: this.#sockets, clock: this.#clock })).pools;
   }
 
   async #withLoad(quit: () => void): Promise<void> {
@@ -292,3 +292,11 @@ class LocalRun {
 
 /** Whether the pool survives the death of its primary. */
 const isKept = ({ state, standbys }: PoolStatus): boolean => state !== "serving" || standbys.length > 0;
+
+/** Proxies treat a forgotten pool of the file like an exported one, but no decision names its export. */
+function forgottenText(pools: readonly PoolStatus[]): string | null {
+  const id = pools.find(({ state, exported = null }) => state === "exported" && exported === null)?.id;
+  return id === undefined
+    ? null
+    : `pool ${id} was forgotten, so no host serves it until you run hotspare pool add ${id}`;
+}

@@ -64,6 +64,17 @@ describe("pool add", () => {
     expect((await pool("list")).out).toContain("shop.example.org/search");
   });
 
+  test.each([[["main"]], [["orders", "main"]]])(
+    "brings a pool of the file back after %j were forgotten",
+    async (forgotten) => {
+      const pools = { added: [], exported: [], alone: [], forgotten };
+      nodes.decisions = { ...nodes.decisions, revision: 1, pools };
+      const id = forgotten[0]!;
+      expect(await pool("add", id)).toMatchObject({ code: 0, out: `host-a serves pool ${id} in epoch 1` });
+      expect(poolDecisions(nodes.decisions).forgotten).toEqual(forgotten.slice(1));
+    },
+  );
+
   test("names hosts that cannot serve the pool, and ends with an inactive pool if none can", async () => {
     const failed: Partial<PoolReport> = { role: "offline", alarm: "HS_APP_INVALID", unfit: "no module" };
     nodes.decided = () => {

@@ -112,7 +112,7 @@ const forgottenPools = ({ config, forgotten = [] }: DoctorFacts): readonly Findi
     warning(
       SUBJECT,
       `${config.file} has pool ${pool}, but no host serves that entry, because hotspare pool forget has taken this id out`,
-      `delete pool ${pool} from the file of each machine. If it is meant as a new pool, give it another id there`,
+      `to serve it with its former data, run hotspare pool add ${pool}. Otherwise delete it from the file of each machine, or give it another id there for a new pool`,
     ),
   );
 

@@ -322,6 +322,7 @@ function upgradeFirst(host: string, unfit: string, { hosts }: DoctorFacts): stri
 }
 
 function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
+  if (facts.forgotten?.includes(pool) === true) return `the pool was forgotten: run hotspare pool add ${pool}`;
   const { pools } = facts.config;
   const app = pools.find(({ id }) => id === pool)?.app;
   const isShared = pools.some((other) => other.id !== pool && other.app === app);
