@@ -22,6 +22,7 @@ const BESIDE = ". Put the application below the folder in which Hotspare is inst
 const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$/;
 const AS_TYPE = ". If that is a type, write `type` before its name in the import";
 const MISSING_MODULE = /^Cannot find (?:module|package) '(.+)' imported from (\/.+\.[cm]?[jt]s)$/;
+const MISSING_ATTRIBUTE = /^Module "(.+)" needs an import attribute of "type: json"$/;
 const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 50;
 
@@ -43,6 +44,7 @@ export async function importModule(url: string): Promise<Readonly<Record<string,
 /** Adds what Node.js leaves out. Also for modules that an application imports later, as a loader of routes does. */
 export function explainImport(error: unknown): unknown {
   if (error instanceof Error && MISSING_MODULE.test(error.message)) error.message += lineOfImport(error.message);
+  if (error instanceof Error && MISSING_ATTRIBUTE.test(error.message)) error.message += attributeAdvice(error.message);
   const meant = meantFile(error);
   if (meant !== null && error instanceof Error)
     error.message += `. An import needs the whole name of its file: ${meant}`;
@@ -55,6 +57,20 @@ export function explainImport(error: unknown): unknown {
 /** Node.js names only the file that imports. Returns `:` and the line; empty if it is in doubt. */
 function lineOfImport(message: string): string {
   const [, missing = "", file = ""] = MISSING_MODULE.exec(message) ?? [];
+  return lineThatImports(file, missing);
+}
+
+/** Node.js names only the JSON file. */
+function attributeAdvice(message: string): string {
+  const [, json = ""] = MISSING_ATTRIBUTE.exec(message) ?? [];
+  const [place, other] = loaded.flatMap((file) => {
+    const line = lineThatImports(file, json);
+    return line === "" ? [] : [` at ${file}${line}`];
+  });
+  return `. Add \`with { type: "json" }\` to its import${other === undefined ? (place ?? "") : ""}`;
+}
+
+function lineThatImports(file: string, missing: string): string {
   const isImport = (line: string): boolean =>
     /\b(?:from|import)[\s(]*["']([^"']+)/.exec(line)?.[1]?.split("/").includes(basename(missing)) === true;
   const [found, other] = linesIn(file).flatMap((line, at) => (isImport(line) ? [at + 1] : []));

@@ -66,6 +66,13 @@ describe("loading an application", () => {
     ]);
   });
 
+  it("names the line that imports JSON without its attribute", async () => {
+    file("limits.json", "{}");
+    file("limits.ts", '\nimport limits from "./limits.json";\nexport const all = limits;');
+    const app = file("limited.ts", 'import { all } from "./limits.ts"; export default () => all;');
+    expect(await loadInNode([app])).toEqual([expect.stringMatching(/to its import at \S+\/limits\.ts:2/)]);
+  });
+
   it("says how a type is imported", async () => {
     file("types.ts", "export interface Order {}");
     const app = file("typed.ts", 'import { Order } from "./types.ts"; export default () => {};');
