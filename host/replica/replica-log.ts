@@ -7,12 +7,14 @@ import type { CopyFault } from "./copy-watch.ts";
 
 export class ReplicaLog {
   readonly #log: Log;
+  #wasUnfit = false;
 
   constructor(log: Log) {
     this.#log = log;
   }
 
-  logChange(before: ReplicaState, after: ReplicaState): void {
+  /** @param isUntried whether schema entries wait for their trial, which may show the same problem again */
+  logChange(before: ReplicaState, after: ReplicaState, isUntried: boolean): void {
     this.#logRole(before, after);
     if (before.newestFence?.id !== after.newestFence?.id && after.newestFence) {
       const { epoch, owner, slot } = after.newestFence;
@@ -22,7 +24,9 @@ export class ReplicaLog {
     if (before.failedOpening !== after.failedOpening && after.failedOpening)
       this.#log.warn({ reason: after.failedOpening.reason }, "could not open the pool");
     if (before.unfit !== after.unfit && after.unfit) this.#log.warn({ reason: after.unfit }, "not fit to take over");
-    if (before.unfit && !after.unfit) this.#log.info({}, "fit to take over again");
+    const isFit = after.unfit === null && !isUntried && roleOf(after) !== "taking-over";
+    if (this.#wasUnfit && isFit) this.#log.info({}, "fit to take over again");
+    this.#wasUnfit = after.unfit !== null || (this.#wasUnfit && !isFit);
   }
 
   /** Logs that the host has lost its local copy, or (`null`) can use it again. */
