@@ -5,7 +5,7 @@ x-node: &node
   image: hotspare
   restart: unless-stopped
   # Longer than an orderly stop takes.
-  stop_grace_period: 90s
+  stop_grace_period: 150s
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]

@@ -41,7 +41,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       # Longer than an orderly stop takes.
-      terminationGracePeriodSeconds: 90
+      terminationGracePeriodSeconds: 150
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:

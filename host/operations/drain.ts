@@ -14,6 +14,7 @@ import {
   type Decisions,
 } from "../../shared/formats/revisions/decisions.ts";
 import type { Handover } from "./handover.ts";
+import type { InTurn } from "./handover-turns.ts";
 import type { PoolCheckpoints } from "../replica/pool-checkpoints.ts";
 import type { Replica } from "../replica/replica.ts";
 
@@ -21,6 +22,7 @@ export interface PoolDrainOptions {
   readonly self: NodeId;
   readonly pool: Replica;
   readonly handover: Handover;
+  readonly inTurn: InTurn;
   readonly checkpoints: Pick<PoolCheckpoints, "take">;
   readonly clock: Clock;
   readonly log: Log;
@@ -59,11 +61,15 @@ export class PoolDrain {
   async #work(): Promise<void> {
     if (this.#working) return;
     this.#working = true;
-    const { clock } = this.#options;
+    const { pool, inTurn, clock, log } = this.#options;
     const { signal } = this.#abort;
     // A takeover in progress may still make this host the primary.
     while (!signal.aborted && this.#reason !== null && !this.#isOffline()) {
-      await this.#leave(this.#reason);
+      try {
+        if (pool.serving) await inTurn(() => this.#leave());
+      } catch (error) {
+        log.warn({ reason: reasonOf(error) }, "the host cannot leave the pool yet");
+      }
       await sleep(clock, RETRY_MS, signal).catch(() => undefined);
     }
     this.#working = false;
@@ -73,16 +79,14 @@ export class PoolDrain {
     return this.#options.pool.state.phase.type === "offline";
   }
 
-  async #leave(reason: string): Promise<void> {
-    const { pool, handover, checkpoints, log } = this.#options;
-    try {
-      if (!pool.serving || (!this.#staysStopped && (await handover.stepDown(reason, { force: false })))) return;
-      if (!this.#mayBeLast) return;
-      await handover.askHooksBeforeStop(reason);
-      await checkpoints.take(this.#staysStopped ? reason : "the last host is taken offline");
-      if (this.#reason !== null) await pool.handOver(null, reason);
-    } catch (error) {
-      log.warn({ reason: reasonOf(error) }, "the host cannot leave the pool yet");
-    }
+  async #leave(): Promise<void> {
+    const { pool, handover, checkpoints } = this.#options;
+    const reason = this.#reason;
+    if (reason === null || this.#abort.signal.aborted || !pool.serving) return;
+    if (!this.#staysStopped && (await handover.stepDown(reason, { force: false }))) return;
+    if (!this.#mayBeLast) return;
+    await handover.askHooksBeforeStop(reason);
+    await checkpoints.take(this.#staysStopped ? reason : "the last host is taken offline");
+    if (this.#reason !== null) await pool.handOver(null, reason);
   }
 }

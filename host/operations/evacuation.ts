@@ -10,15 +10,23 @@ import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Handover } from "./handover.ts";
+import type { InTurn } from "./handover-turns.ts";
 
 export interface EvacuationOptions {
   readonly pool: Pick<Replica, "serving" | "copyFault" | "shortage" | "refusal">;
   readonly handover: Pick<Handover, "stepDown" | "inProgress">;
+  readonly inTurn: InTurn;
   /** Returns the result of this host's write probe of the vault. */
   readonly probe: () => Pick<ProbeReport, "isRefused" | "reason">;
   readonly inMaintenance: () => boolean;
   readonly clock: Clock;
   readonly log: Log;
+}
+
+interface Reason {
+  readonly cause: string;
+  readonly writtenMs?: number;
+  readonly needsRoom?: true;
 }
 
 const LOOK_MS = 500;
@@ -54,14 +62,10 @@ export class Evacuation {
 
   /** Returns how long to wait before the next look. */
   async #look(): Promise<number> {
-    const { pool, handover, inMaintenance, log } = this.#options;
-    const why = this.#reason();
-    if (why === null) this.#refusal = null;
-    if (why === null || !pool.serving || handover.inProgress !== null || inMaintenance()) return LOOK_MS;
-    const { cause, ...rules } = why;
+    const { inTurn, log } = this.#options;
+    if (this.#dueReason() === null) return LOOK_MS;
     try {
-      // Where the pool's program fails, this host would be missed.
-      await handover.stepDown(cause, { force: false, to: "unfailed", ...rules });
+      await inTurn(() => this.#handOver());
       return LOOK_MS;
     } catch (error) {
       const reason = reasonOf(error);
@@ -71,7 +75,23 @@ export class Evacuation {
     }
   }
 
-  #reason(): { readonly cause: string; readonly writtenMs?: number; readonly needsRoom?: true } | null {
+  async #handOver(): Promise<void> {
+    const why = this.#dueReason();
+    if (why === null) return;
+    const { cause, ...rules } = why;
+    // Where the pool's program fails, this host would be missed.
+    await this.#options.handover.stepDown(cause, { force: false, to: "unfailed", ...rules });
+  }
+
+  /** Returns `null` unless the pool is to be handed over now. */
+  #dueReason(): Reason | null {
+    const { pool, handover, inMaintenance } = this.#options;
+    const why = this.#reason();
+    if (why === null) this.#refusal = null;
+    return this.#isStopped || !pool.serving || handover.inProgress !== null || inMaintenance() ? null : why;
+  }
+
+  #reason(): Reason | null {
     const { pool, probe, clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const { isRefused = false, reason } = probe();

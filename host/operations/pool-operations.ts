@@ -6,6 +6,7 @@ import type { Log } from "../../shared/log.ts";
 import { maintenanceAt, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { Evacuation } from "./evacuation.ts";
 import { Handover } from "./handover.ts";
+import type { InTurn, Turns } from "./handover-turns.ts";
 import type { NextHosts } from "../program/process/program-failures.ts";
 import type { UnrepeatableRequests } from "../app/unrepeatable-requests.ts";
 import type { RoleHooks } from "../hooks/role-hooks.ts";
@@ -30,6 +31,7 @@ export interface PoolOperationsOptions {
   readonly decisions: () => Decisions;
   /** Returns the result of this host's write probe of the vault. */
   readonly probe: () => ProbeReport;
+  readonly turns: Turns;
   readonly client: PeerClient;
   readonly clock: Clock;
   readonly log: Log;
@@ -42,12 +44,14 @@ export class PoolOperations {
   readonly #evacuation: Evacuation;
 
   constructor(options: PoolOperationsOptions) {
-    const { self, replica: pool, checkpoints, probe, clock, log } = options;
+    const { self, replica: pool, checkpoints, probe, turns, clock, log } = options;
     this.#options = options;
     this.handover = this.#newHandover();
-    this.#drain = new PoolDrain({ self, pool, handover: this.handover, checkpoints, clock, log });
-    const { handover } = this;
-    this.#evacuation = new Evacuation({ pool, handover, probe, inMaintenance: () => this.#inMaintenance, clock, log });
+    const inTurn: InTurn = (handover) =>
+      turns.run(pool.logTimeMs - pool.report(clock.monotonicMs()).logTimeMs, handover);
+    const shared = { pool, handover: this.handover, inTurn, clock, log };
+    this.#drain = new PoolDrain({ ...shared, self, checkpoints });
+    this.#evacuation = new Evacuation({ ...shared, probe, inMaintenance: () => this.#inMaintenance });
   }
 
   applyDecisions(decisions: Decisions): void {

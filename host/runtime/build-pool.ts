@@ -29,6 +29,7 @@ import { PoolDataFolder } from "../replica/pool-data-folder.ts";
 import { Replica } from "../replica/replica.ts";
 import { readFirstFormat } from "../vault/first-format.ts";
 import type { HostVault } from "../vault/host-vault.ts";
+import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolPlatform } from "./executor-platform.ts";
 
 export interface PoolDependencies {
@@ -53,6 +54,8 @@ export interface PoolDependencies {
   /** Reads the newest operator decisions. Returns why they cannot be read, or `null`. */
   readonly readDecisions: () => Promise<string | null>;
   readonly readStatusFile: StatusFileReader;
+  /** All pools of the host share them. */
+  readonly turns: Turns;
   readonly client: PeerClient;
   readonly platform: PoolPlatform;
   /** Replaces the configured application; `null`: use the configured one. */

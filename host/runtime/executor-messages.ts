@@ -48,6 +48,8 @@ export interface PoolRequest {
 export type MainThreadRequest =
   | { readonly call: "read-decisions" }
   | { readonly call: "read-status-file"; readonly host: NodeId; readonly pools: readonly PoolId[] }
+  /** The main thread says "begun" when it is the pool's turn. The executor cancels the request after the handover. */
+  | { readonly call: "handover-turn"; readonly idleMs: number }
   | { readonly call: "send"; readonly name: PeerMessage; readonly sending: Sending<PeerMessage> };
 
 export type ToExecutor =

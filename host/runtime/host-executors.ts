@@ -7,6 +7,7 @@ import type { AppListener } from "../app/http/app-listener.ts";
 import type { LoadedApp } from "../app/app.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import { ImageThreadLimit } from "../checkpoint/image-thread-limit.ts";
+import { HandoverTurns, type Turns } from "../operations/handover-turns.ts";
 import { PoolScheduler } from "./pool-scheduler.ts";
 import { InlineExecutor } from "./inline-executor.ts";
 import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
@@ -35,12 +36,22 @@ export class HostExecutors {
 
   constructor(options: HostExecutorsOptions) {
     const { config, own, clock, log } = options;
-    const main = createInlineExecutor(options);
-    const threads = createThreadExecutors(options);
+    const turns = new HandoverTurns(clock);
+    const main = createInlineExecutor(options, turns);
+    const threads = createThreadExecutors(options, turns);
     const openThread = threads && threads.open.bind(threads);
     this.main = main;
     this.#threads = threads;
-    this.scheduler = new PoolScheduler({ self: own.id, config, main, threads: own.threads, openThread, clock, log });
+    this.scheduler = new PoolScheduler({
+      self: own.id,
+      config,
+      main,
+      threads: own.threads,
+      openThread,
+      turns,
+      clock,
+      log,
+    });
   }
 
   /** Metrics of the other threads. */
@@ -57,17 +68,18 @@ export class HostExecutors {
 /** For all pools of the main thread. */
 const MAX_IMAGE_THREADS = 4;
 
-function createInlineExecutor({ capabilities, ...options }: HostExecutorsOptions): InlineExecutor {
+function createInlineExecutor({ capabilities, ...options }: HostExecutorsOptions, turns: Turns): InlineExecutor {
   const app = options.app ?? null;
   return new InlineExecutor({
     ...options,
     ...capabilities,
     app,
+    turns,
     imageThreadLimit: new ImageThreadLimit(MAX_IMAGE_THREADS),
   });
 }
 
-function createThreadExecutors(options: HostExecutorsOptions): ThreadExecutors | null {
+function createThreadExecutors(options: HostExecutorsOptions, turns: Turns): ThreadExecutors | null {
   const {
     own,
     bootId,
@@ -86,5 +98,5 @@ function createThreadExecutors(options: HostExecutorsOptions): ThreadExecutors |
   const { openExecutor: open } = platform;
   if (open === null || app !== undefined || own.threads === 0) return null;
   const place = { own, bootId, vaultPlace, capabilities };
-  return new ThreadExecutors({ ...place, router, client, readDecisions, readStatusFile, clock, log, open, die });
+  return new ThreadExecutors({ ...place, router, client, readDecisions, readStatusFile, turns, clock, log, open, die });
 }

@@ -1,6 +1,6 @@
 /**
  * What the thread of an executor leaves to the main thread: reading what operators decided and what other hosts say of themselves in the
- * vault, and sending messages to other nodes, for which the main thread has the keys and the connections.
+ * vault, giving turns for handovers, and sending messages to other nodes, for which the main thread has the keys and the connections.
  */
 import { HotspareError } from "../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
@@ -12,6 +12,7 @@ import {
 } from "../../shared/runtime/threads/thread-requests.ts";
 import type { Sending } from "../../shared/wire/transport/message-client.ts";
 import type { PeerClient, PeerMessage, PeerResult } from "../../shared/wire/transport/peer-client.ts";
+import type { Turns } from "../operations/handover-turns.ts";
 import type { HostStatusReading, StatusFileReader } from "../vault/host-status-files.ts";
 import type { MainThreadRequest } from "./executor-messages.ts";
 
@@ -40,6 +41,20 @@ export class MainThread implements PeerClient {
     if (read === null) return null;
     const { status } = read;
     return { ...read, status: { ...status, pools: status.pools.filter(({ pool }) => pools.includes(pool as PoolId)) } };
+  };
+
+  readonly turns: Turns = {
+    run: async (idleMs, handover) => {
+      const over = new AbortController();
+      await new Promise<void>((onBegun, reject) => {
+        this.#requests.send({ call: "handover-turn", idleMs }, { signal: over.signal, onBegun }).catch(reject);
+      });
+      try {
+        return await handover();
+      } finally {
+        over.abort();
+      }
+    },
   };
 
   #beginReading(host: NodeId): StatusReading {

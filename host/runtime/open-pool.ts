@@ -158,6 +158,7 @@ export class OpenedPool {
       configured: () => this.#config,
       decisions,
       probe: dependencies.probe,
+      turns: dependencies.turns,
       client,
       clock,
       log: this.#log,

@@ -13,7 +13,7 @@ import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
 import { Semaphore } from "../../shared/runtime/semaphore.ts";
-import { leaveInTurns } from "./leave-in-turns.ts";
+import type { Turns } from "../operations/handover-turns.ts";
 import { PoolLifecycle } from "./pool-lifecycle.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { PoolHandlers } from "../control/control-handlers.ts";
@@ -35,6 +35,7 @@ export interface PoolSchedulerOptions {
   readonly openThread:
     | ((config: Config, onEnded: (executor: PoolExecutor, error: HotspareError) => void) => PoolExecutor)
     | null;
+  readonly turns: Turns;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -163,8 +164,14 @@ export class PoolScheduler {
     this.#isEnding = true;
     for (const { pool, executor } of this.#lifecycles.values()) executor?.retire(pool);
     await prepare();
-    const { clock } = this.#options;
-    await leaveInTurns([...this.#lifecycles.values()], { status: this.status(clock.monotonicMs()), cause, clock });
+    const { turns, clock } = this.#options;
+    const idle = new Map(this.status(clock.monotonicMs()).map(({ report, idleMs }) => [report.pool, idleMs]));
+    const left = [...this.#lifecycles.values()].map((lifecycle) => {
+      const idleMs = idle.get(lifecycle.pool);
+      // Only a pool that is served here has something to hand over.
+      return idleMs === undefined ? lifecycle.leave(cause) : turns.run(idleMs, () => lifecycle.leave(cause));
+    });
+    await Promise.all(left);
   }
 
   async close(): Promise<void> {

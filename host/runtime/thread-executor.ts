@@ -2,6 +2,7 @@
  * Runs pools in a worker thread. This is the main thread's handle. If the thread crashes or has not ticked for very
  * long, its pools are lost. `onEnded` is then called once, after the thread has ended and its files are closed.
  */
+import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
@@ -18,6 +19,7 @@ import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import type { PeerClient } from "../../shared/wire/transport/peer-client.ts";
+import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
 import type { StatusFileReader } from "../vault/host-status-files.ts";
 import type {
@@ -39,6 +41,7 @@ export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> 
   /** Gives all executors the newest operator decisions. Returns why they cannot be read, or `null`. */
   readonly readDecisions: () => Promise<string | null>;
   readonly readStatusFile: StatusFileReader;
+  readonly turns: Turns;
   readonly clock: Clock;
   readonly log: Log;
   /** Called when the thread has crashed. */
@@ -85,13 +88,14 @@ export class ThreadExecutor implements PoolExecutor {
     client,
     readDecisions,
     readStatusFile,
+    turns,
     clock,
     log,
     onEnded,
     onOver,
     ...data
   }: ThreadExecutorOptions) {
-    this.#options = { ...data, router, client, readDecisions, readStatusFile, clock, log, onEnded, onOver };
+    this.#options = { ...data, router, client, readDecisions, readStatusFile, turns, clock, log, onEnded, onOver };
     this.#config = data.config;
     this.#status = { pools: [], atMs: clock.monotonicMs(), vaultTroubledMs: Number.NEGATIVE_INFINITY };
     Atomics.store(this.#tick, 0, BigInt(Math.round(clock.monotonicMs() * MICROS_PER_MS)));
@@ -103,7 +107,7 @@ export class ThreadExecutor implements PoolExecutor {
       resourceLimits: EXECUTOR_THREAD_HEAP,
     });
     this.#responder = new ThreadResponder({
-      perform: (request, signal) => this.#perform(request, signal),
+      perform: (request, signal, begun) => this.#perform(request, signal, begun),
       post: (response) => this.#post(response),
       otherwise: ({ call }) => ({ code: "HS_INTERNAL", details: { what: call } }),
     });
@@ -227,14 +231,19 @@ export class ThreadExecutor implements PoolExecutor {
     }
   }
 
-  async #perform(request: MainThreadRequest, signal: AbortSignal): Promise<unknown> {
-    const { client, readDecisions, readStatusFile } = this.#options;
+  async #perform(request: MainThreadRequest, signal: AbortSignal, begun: () => void): Promise<unknown> {
+    const { client, readDecisions, readStatusFile, turns } = this.#options;
     switch (request.call) {
       case "read-decisions":
         // By then the executors have been told of new ones.
         return await readDecisions();
       case "read-status-file":
         return await readStatusFile(request.host, request.pools);
+      case "handover-turn":
+        return await turns.run(request.idleMs, async () => {
+          begun();
+          if (!signal.aborted) await once(signal, "abort");
+        });
       case "send":
         return await client.send(request.name, { ...request.sending, signal });
     }

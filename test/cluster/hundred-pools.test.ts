@@ -1,6 +1,7 @@
 /**
  * 99 idle pools are added to the configuration of a busy cluster. All become served, and no request to the busy pool
- * fails, also if the nodes use TLS among themselves, where each new connection costs far more. The host with most of them then stops.
+ * fails, also if the nodes use TLS among themselves, where each new connection costs far more. The host with most of them then goes
+ * offline, and the next one stops.
  */
 import { spawn } from "node:child_process";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -80,7 +81,11 @@ test.each([
   process.stderr.write(
     `99 pools added ${shape.connections}: served after ${tookS.toFixed(0)} s; ${written.length} writes to the busy pool, none failed, longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
   );
-  if (shape.busy === 0) await stopFullestHost(nodes);
+  if (shape.busy > 0) return;
+  const offline = await emptyFullestHost(nodes, "offline", (host) => nodes.command("node", "offline", "--yes", host));
+  await nodes.command("node", "online", "--yes", offline);
+  await served(1 + IDLE_POOLS.length);
+  await emptyFullestHost(nodes, "stop", (host) => nodes.signal(host, "SIGTERM"));
 });
 
 async function startWriters(nodes: Nodes, space: string): Promise<Writers> {
@@ -93,28 +98,28 @@ async function startWriters(nodes: Nodes, space: string): Promise<Writers> {
   return new Writers({ url: () => nodes.url(), clients: 4, space, restMs: 20 });
 }
 
-/** Stops the host that serves most pools, with the busy one among them. It hands each one over, and no request fails. */
-async function stopFullestHost(nodes: Nodes): Promise<void> {
+/** Empties the host that serves most pools, with the busy one among them. It hands each one over, and no request fails. */
+async function emptyFullestHost(nodes: Nodes, how: string, empty: (host: string) => Promise<unknown>): Promise<string> {
   const { pools } = await nodes.status();
   const [fullest = []] = [...Map.groupBy(pools, ({ primary }) => primary).values()].toSorted(
     (a, b) => b.length - a.length,
   );
   const host = String(fullest[0]?.primary);
   if (fullest.every(({ id }) => id !== "busy")) await nodes.command("switchover", "--pool", "busy", "--to", host);
-  const writers = await startWriters(nodes, "stop");
+  const writers = await startWriters(nodes, how);
   await until(() => writers.acknowledged.length > 0);
   const begun = performance.now();
-  await nodes.signal(host, "SIGTERM");
+  await empty(host);
   await until(async () => {
     const status = await nodes.status();
     return status.pools.every(({ state, primary }) => state === "serving" && primary !== host);
   }, PATIENCE);
   const tookS = (performance.now() - begun) / 1000;
   await writers.stop();
-  const handed = nodes.log(host).match(/"cause":"the host stops".*"the pool was handed over"/g)?.length ?? 0;
   process.stderr.write(
-    `a host with ${fullest.length} pools stopped: ${handed} handed over, all served after ${tookS.toFixed(0)} s; longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
+    `${how} of a host with ${fullest.length} pools: all served after ${tookS.toFixed(0)} s; longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
   );
   expect(writers.failures).toEqual([]);
   expect(nodes.log(host)).not.toContain("the pool was not handed over");
+  return host;
 }

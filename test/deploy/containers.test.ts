@@ -9,6 +9,7 @@ import { validate } from "dockerfile-utils";
 import { Set as setFormat } from "typebox/format";
 import { Compile } from "typebox/schema";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { longestHostStopMs } from "./longest-stop.ts";
 import { parse } from "yaml";
 import { loadConfig } from "../../shared/config/load-config.ts";
 import { freePorts } from "../cluster/free-ports.ts";
@@ -72,8 +73,7 @@ interface Compose {
 const compose = parse(readFileSync(join(root, "deploy/docker/compose.yaml"), "utf8"), { merge: true }) as Compose;
 const configFile = join(root, "deploy/docker/hotspare.yaml");
 const config = loadConfig(configFile, {});
-/** The last batch, the release, and the requests of a host: docs/install.md, "Under systemd". */
-const longestStopMs = 5000 + config.takeover.timeoutMs + 5000;
+const longestStopMs = longestHostStopMs(config);
 const { init, ...nodes } = compose.services;
 
 describe("the compose file", () => {

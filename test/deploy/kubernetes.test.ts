@@ -9,6 +9,7 @@ import { Job } from "kubernetes-models/batch/v1";
 import { PodDisruptionBudget } from "kubernetes-models/policy/v1";
 import { ConfigMap, PersistentVolumeClaim, Secret, Service } from "kubernetes-models/v1";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { longestHostStopMs } from "./longest-stop.ts";
 import { parseAllDocuments } from "yaml";
 import { PROBES } from "../../host/control/health-endpoints.ts";
 import { type Config } from "../../shared/config/settings/config.ts";
@@ -139,6 +140,10 @@ describe("the manifests", () => {
     for (const { securityContext } of containers) expect(securityContext).toEqual(closed);
     for (const { spec } of sets)
       expect((spec?.template.spec?.terminationGracePeriodSeconds ?? 0) * 1000).toBeGreaterThan(longestStopMs);
+    const hosts = sets.find(({ metadata }) => metadata?.name?.includes("host"));
+    expect((hosts?.spec?.template.spec?.terminationGracePeriodSeconds ?? 0) * 1000).toBeGreaterThan(
+      longestHostStopMs(load()),
+    );
   });
 });
 

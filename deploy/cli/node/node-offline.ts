@@ -70,8 +70,13 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     const outcome = await decideNode(order, { type: "offline", node: id, last: options.last ?? false });
     if (!options.wait) return outcome("in transition", `${id} is going offline`);
     let tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
+    let fewest = servedPools(look).length;
     const isOffline = (now: NodeSnapshot): boolean => {
-      const pool = servedPool(now);
+      const pools = servedPools(now);
+      // Pools take turns, so a host that serves fewer and fewer is not stuck.
+      if (pools.length < fewest) tellAtMs = Math.max(tellAtMs, context.clock.monotonicMs() + PATIENCE_MS);
+      fewest = Math.min(fewest, pools.length);
+      const [pool] = pools;
       if (pool !== undefined && context.clock.monotonicMs() >= tellAtMs) {
         tellAtMs = Number.POSITIVE_INFINITY;
         context.warn(
@@ -92,5 +97,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
   },
 };
 
-const servedPool = ({ snapshot, state }: NodeSnapshot): string | undefined =>
-  snapshot.hosts.find(({ host }) => host.id === state.node)?.report?.pools.find(({ serving }) => serving)?.pool;
+function servedPools({ snapshot, state }: NodeSnapshot): readonly string[] {
+  const pools = snapshot.hosts.find(({ host }) => host.id === state.node)?.report?.pools ?? [];
+  return pools.filter(({ serving }) => serving).map(({ pool }) => pool);
+}

@@ -3,6 +3,7 @@
  * because on two cores all nodes together take twice as long to start. Stops them in order: first the proxies, which
  * finish their requests while the hosts still answer, then the standbys, then the primaries.
  */
+import { longestTurnWaitMs } from "../../../host/operations/handover-turns.ts";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
@@ -156,7 +157,8 @@ export class LocalNodes {
     const primaries = new Set(this.#primaries.values());
     const standbys = this.#hosts.filter((node) => !primaries.has(node));
     await Promise.all(standbys.map((node) => node.stop(STOP_WAIT_MS)));
-    for (const node of primaries) await node.stop(STOP_WAIT_MS);
+    const waitMs = STOP_WAIT_MS + longestTurnWaitMs(this.#primaries.size);
+    for (const node of primaries) await node.stop(waitMs);
   }
 
   #node(id: string, kind: "host" | "proxy"): LocalNode {

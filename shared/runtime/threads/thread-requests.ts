@@ -100,7 +100,8 @@ export class ThreadRequests<Body> {
 }
 
 export interface ResponderOptions<Body> {
-  readonly perform: (body: Body, signal: AbortSignal) => Promise<unknown>;
+  /** @param begun calls `onBegun` of the asking side */
+  readonly perform: (body: Body, signal: AbortSignal, begun: () => void) => Promise<unknown>;
   readonly post: (response: ThreadResponse) => void;
   /** What an error becomes that is no HotspareError. */
   readonly otherwise: (body: Body) => ThreadError;
@@ -126,7 +127,7 @@ export class ThreadResponder<Body> {
     this.#underWay.set(id, abort);
     let response: ThreadResponse;
     try {
-      response = { type: "done", id, value: await perform(body, abort.signal) };
+      response = { type: "done", id, value: await perform(body, abort.signal, () => post({ type: "begun", id })) };
     } catch (error) {
       response = { type: "failed", id, error: serializeError(error, otherwise(body)) };
     }

@@ -3,6 +3,7 @@
  * read last.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
 import { DecisionLog } from "../../../host/node/decision-log.ts";
 import { PoolScheduler } from "../../../host/runtime/pool-scheduler.ts";
 import { Operations } from "../../../host/node/host-operations.ts";
@@ -35,7 +36,14 @@ afterEach(() => {
 
 async function startOn(seen: Vault): Promise<void> {
   executor = new TestExecutor();
-  scheduler = new PoolScheduler({ ...parts, config: configOf(EXAMPLE), main: executor, threads: 0, openThread: null });
+  scheduler = new PoolScheduler({
+    ...parts,
+    turns: new HandoverTurns(clock),
+    config: configOf(EXAMPLE),
+    main: executor,
+    threads: 0,
+    openThread: null,
+  });
   operations = new Operations({
     ...parts,
     scheduler,

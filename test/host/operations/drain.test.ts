@@ -1,5 +1,6 @@
 /** A primary that must leave its pool: it hands over, or stops serving if there is to be no successor. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
 import type { Handover } from "../../../host/operations/handover.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import { PoolDrain } from "../../../host/operations/drain.ts";
@@ -25,6 +26,7 @@ let done: string[];
 /** Whether another host could follow. */
 let followed: boolean;
 let serves: boolean;
+let turns: HandoverTurns;
 let withdrawal: PoolDrain;
 
 beforeEach(() => {
@@ -59,7 +61,16 @@ beforeEach(() => {
       return { slot: 1, stateHash: "", bytes: 0, durationMs: 0 };
     },
   };
-  withdrawal = new PoolDrain({ self: parseNodeId("host-a"), pool, handover, checkpoints, clock, log: silentLog });
+  turns = new HandoverTurns(clock);
+  withdrawal = new PoolDrain({
+    self: parseNodeId("host-a"),
+    pool,
+    handover,
+    inTurn: (work) => turns.run(1, work),
+    checkpoints,
+    clock,
+    log: silentLog,
+  });
 });
 afterEach(() => withdrawal.stop());
 
@@ -78,6 +89,18 @@ describe("the primary of a pool", () => {
     const reason = "the pool was exported by anna: it moves";
     expect(await decided(after(exported))).toEqual([`decided ${reason}`, ...REST]);
     expect(done[2]).toBe(`checkpoint: ${reason}`);
+  });
+
+  it.each([
+    { meanwhile: "stays offline", decisions: after(offline(false)), asked: 1 },
+    { meanwhile: "comes back online", decisions: NO_DECISIONS, asked: 0 },
+  ])("waits behind busier pools, while its host $meanwhile", async ({ decisions, asked }) => {
+    followed = true;
+    for (let pool = 0; pool < 10; pool += 1) void turns.run(0, () => new Promise(() => undefined));
+    expect(await decided(after(offline(false)))).not.toContain(ASKED);
+    withdrawal.applyDecisions(decisions);
+    await clock.pass(10_000);
+    expect(done.filter((step) => step === ASKED)).toHaveLength(asked);
   });
 
   it("hands the pool over when another host alone is to serve it", async () => {

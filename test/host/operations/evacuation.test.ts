@@ -1,5 +1,6 @@
 /** A primary without its local copy hands over as soon as another host can serve, and goes on until then. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
 import { Evacuation } from "../../../host/operations/evacuation.ts";
 import type { CopyFault } from "../../../host/replica/copy-watch.ts";
 import { HotspareError } from "../../../shared/errors.ts";
@@ -21,6 +22,7 @@ const pool: {
 let probe: { isRefused: boolean; reason: string | null };
 let written: (number | undefined)[];
 let clock: HandClock;
+let turns: HandoverTurns;
 let causes: string[];
 let isFit: boolean;
 let refusal: Error | null;
@@ -32,7 +34,9 @@ beforeEach(() => {
   [causes, isFit, refusal, inMaintenance] = [[], true, null, false];
   Object.assign(pool, { serving: true, copyFault: null, shortage: null, refusal: null });
   [probe, written] = [{ isRefused: false, reason: null }, []];
+  turns = new HandoverTurns(clock);
   evacuation = new Evacuation({
+    inTurn: (work) => turns.run(1, work),
     pool,
     handover: {
       inProgress: null,
@@ -116,4 +120,17 @@ test("a primary keeps the pool, and answers reads, when only the journal refuses
   });
   await clock.pass(10_000);
   expect(causes).toEqual([]);
+});
+
+test.each([
+  { meanwhile: "stays nearly full", shortage: "its disk is nearly full", handovers: 1 },
+  { meanwhile: "gets room", shortage: null, handovers: 0 },
+])("a primary waits behind busier pools, while its disk $meanwhile", async ({ shortage, handovers }) => {
+  for (let other = 0; other < 10; other += 1) void turns.run(0, () => new Promise(() => undefined));
+  pool.shortage = "its disk is nearly full";
+  await clock.pass(2000);
+  expect(causes).toEqual([]);
+  pool.shortage = shortage;
+  await clock.pass(10_000);
+  expect(causes).toHaveLength(handovers);
 });

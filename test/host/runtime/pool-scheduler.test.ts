@@ -3,6 +3,7 @@
  * others.
  */
 import { beforeEach, expect, test } from "vitest";
+import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
 import type { PoolExecutor } from "../../../host/runtime/pool-executor.ts";
 import { PoolScheduler } from "../../../host/runtime/pool-scheduler.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -61,6 +62,7 @@ async function start(ids: readonly string[], withThreads: "threads" | "no thread
     main,
     threads: MAX_THREADS,
     openThread: withThreads === "threads" ? openThread : null,
+    turns: new HandoverTurns(clock),
     clock,
     log: { ...silentLog, error: (_, text) => void errors.push(text) },
   });
@@ -131,6 +133,17 @@ test("a host that stops while its pools still open logs no error", async () => {
   await scheduler.close();
   await settled();
   expect(errors).toEqual([]);
+});
+
+test("a host that stops leaves its standbys at once, and the pools that it serves in turns", async () => {
+  const served = ["a", "b", "c", "d", "e", "f"];
+  await start([...served, "standby"], "no threads");
+  for (const id of served) main.becomes(parsePoolId(id), "primary");
+  const leaving: string[] = [];
+  main.leave = (pool) => new Promise(() => void leaving.push(pool));
+  void scheduler.leave("the host stops", () => Promise.resolve());
+  await settled();
+  expect(leaving.toSorted()).toEqual(["a", "b", "c", "d", "standby"]);
 });
 
 test("a host does not start when its only pool cannot be opened", async () => {

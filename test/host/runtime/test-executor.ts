@@ -77,7 +77,11 @@ export class TestExecutor implements PoolExecutor {
       const serving = role === "primary";
       const place = { slot: 1, lsn: 1, logTimeMs: 0, lagMs: 0 };
       const report = { pool, role, serving, fence: null, ...place, unfit: null, alarm: null, takingOver: false };
-      return { report, statusFileEntry: { pool, role, slot: 1, lsn: 1, stuckAt: null, stateHashes: [], restored: [] } };
+      return {
+        report,
+        ...(serving && { idleMs: 0 }),
+        statusFileEntry: { pool, role, slot: 1, lsn: 1, stuckAt: null, stateHashes: [], restored: [] },
+      };
     });
   }
 

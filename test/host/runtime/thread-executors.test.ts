@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
 import { ThreadExecutors } from "../../../host/runtime/thread-executors.ts";
 import type { ThreadExecutorOptions } from "../../../host/runtime/thread-executor.ts";
 import { randomId, type BootId } from "../../../shared/ids.ts";
@@ -40,6 +41,7 @@ function threadExecutors(): Opened {
     client: { send: () => Promise.reject(new Error("nobody is asked")), close: () => undefined },
     readDecisions: () => Promise.resolve(null),
     readStatusFile: () => Promise.resolve(null),
+    turns: new HandoverTurns(new HandClock()),
     clock: new HandClock(),
     log: silentLog,
     die: (error) => died.push(error),
