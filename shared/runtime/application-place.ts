@@ -156,7 +156,15 @@ const CALLS_BACK_ALONE = /zlibBufferOn\w+ \(node:zlib:|exithandler \(node:child_
 export const isOfOwnCallback = (error: Error): boolean =>
   abortedPlaces(error).length > 0 && [CALLS_BACK, CALLS_BACK_ALONE].some((frame) => frame.test(error.stack ?? ""));
 
-/** The same for a function of `process.nextTick`, from which streams call their listeners, too. */
+/** Returns whether Hotspare has refused a wrong call, which changes nothing, and only functions of the application were cut short by that. */
+export function isRefusedInOwnCallback(error: NodeJS.ErrnoException): boolean {
+  const places = placesOf(error);
+  const callers = places.slice(places.findLastIndex(isOwn) + 1);
+  const isRefusal = OF_INPUT.test(String(error.code)) && CALLS_BACK.test(error.stack ?? "");
+  return isRefusal && callers.length > 0 && callers.includes(foreignPlace(error) ?? "");
+}
+
+/** Like `isOfOwnCallback`, for a function of `process.nextTick`, from which streams call their listeners, too. */
 export const isOfOwnTick = (error: Error): boolean =>
   abortedPlaces(error).length > 0 && /node:internal\/process\/task_queues:\d+:\d+\)?$/.test(error.stack ?? "");
 

@@ -3,7 +3,7 @@
  * application throws on purpose in a timer, or outside a request, still ends the process, because programs rely on that.
  */
 import type { EventEmitter } from "node:events";
-import { isOfOwnCallback, isOfOwnTick, placeInApplication } from "./application-place.ts";
+import { isOfOwnCallback, isOfOwnTick, isRefusedInOwnCallback, placeInApplication } from "./application-place.ts";
 
 interface SlipHearer {
   readonly isRequest: boolean;
@@ -16,7 +16,9 @@ interface ListenerGuard {
   readonly hear: (error: Error) => void;
 }
 
-const SLIPS = [TypeError, ReferenceError, RangeError, SyntaxError];
+const SLIPS = [TypeError, ReferenceError, RangeError, SyntaxError, URIError];
+/** Node.js and Fastify refuse a wrong call with these. */
+const OF_WRONG_CALL = /^(?:ERR_HTTP_HEADERS_SENT$|FST_ERR_)/;
 /** A client may cause these with a name. Another host would do no better. */
 const OF_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|ENOTEMPTY|ENAMETOOLONG)$/;
 
@@ -62,11 +64,12 @@ export function catchListenerSlips(emitter: EventEmitter, { around, hear }: List
 }
 
 const isTypo = (error: NodeJS.ErrnoException): boolean =>
-  SLIPS.some((kind) => error instanceof kind) || error.code === "ERR_HTTP_HEADERS_SENT";
+  SLIPS.some((kind) => error instanceof kind) || OF_WRONG_CALL.test(String(error.code));
 
 function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolean {
   const { stack = "", code = "", syscall = "" } = error;
   const isWrongPath = isRequest && OF_PATH.test(code);
+  if (isRefusedInOwnCallback(error)) return true;
   if (isOfOwnCallback(error))
     return isTypo(error) || isWrongPath || (isRequest && !stack.includes("node:internal/timers"));
   if (isOfOwnTick(error)) return isTypo(error) || isWrongPath;

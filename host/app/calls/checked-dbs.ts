@@ -136,6 +136,7 @@ export class CheckedDbs {
   #wrap(db: Db, call: Call): Db {
     const exec = (sql: string, ...values: readonly unknown[]): void =>
       this.#guard(call, () => {
+        requireText(sql, "exec");
         if (values.length > 0 && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.exec takes no values, and would write NULL. Use db.prepare(sql).run(values)");
         call.hasUsedDb = true;
@@ -147,6 +148,7 @@ export class CheckedDbs {
       });
     const prepare = (sql: string, ...values: readonly unknown[]): Statement =>
       this.#guard(call, () => {
+        requireText(sql, "prepare");
         if (areValues(values) && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.prepare takes no values, and runs nothing. Use db.prepare(sql).run(values)");
         return this.#statement(sql, db.prepare(sql), call);
@@ -259,6 +261,12 @@ function refuseStatement(): never {
 function refuseIterator(): never {
   const reason = "the function returned an iterator, which ends with it. Call .all() in place of .iterate()";
   throw new HotspareError("HS_WRITE_MISUSE", { reason });
+}
+
+function requireText(sql: unknown, method: keyof Db): void {
+  if (typeof sql === "string") return;
+  const found = Array.isArray(sql) && "raw" in sql ? "a tagged template" : `a value of type ${typeof sql}`;
+  throw new TypeError(`db.${method} got ${found}, but takes SQL as a text. Use db.prepare("… where id = ?").run(id)`);
 }
 
 /** An object of options, as node:sqlite takes it, is no value. Nor are the index and the list that `texts.map(db.prepare)` passes. */

@@ -16,6 +16,7 @@ import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { addJob, checkedJsonText } from "../../../../host/api/public.ts";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
+import { carelessTimers } from "./careless-timers.ts";
 
 export const schema: SchemaEntry[] = [
   fileTables,
@@ -35,7 +36,8 @@ const REFUSALS: Readonly<Record<string, (reply: FastifyReply) => unknown>> = {
 };
 
 // oxlint-disable-next-line import/no-default-export -- an application is the default export of its module
-export default (async (app, { pool }) => {
+export default (async (app, options) => {
+  const { pool } = options;
   const save = async (request: FastifyRequest): Promise<void> => {
     await pool.write(request, bad);
   };
@@ -616,6 +618,12 @@ export default (async (app, { pool }) => {
     const sql = "update t set name = ? where id = 0";
     return await pool.write(request, (db) => void Reflect.apply(db.prepare.bind(db), db, [sql, "x"]));
   });
+  app.post("/tagged", (request) =>
+    pool.write(
+      request,
+      (db) => void Reflect.apply(db.prepare.bind(db), db, [Object.assign(["select 1"], { raw: [] })]),
+    ),
+  );
   app.post("/prepare-each", async (request) => {
     const texts = ["select ? as name"];
     return (await pool.write(request, (db) => texts.map(db.prepare.bind(db)).map((one) => one.get("x")))).value;
@@ -695,10 +703,7 @@ export default (async (app, { pool }) => {
   app.post("/late-clean-up", async () => void setTimeout(() => unlinkSync("/no/such/upload"), 5));
   app.post("/nested-failure", (request) => pool.write(request, () => void pool.write(request, "inner", bad)));
   app.post("/gives-up", async () => void setTimeout(() => assert.fail("on purpose")));
-  app.post("/in-a-timer", async (request) => {
-    await pool.write(request, (db) => void setTimeout(() => db.exec("delete from t")));
-    return "ok";
-  });
+  await carelessTimers(app, options);
   /* oxlint-disable typescript/no-misused-promises -- the mistake */
   app.post("/each", (request) =>
     pool.write(request, (db) => {

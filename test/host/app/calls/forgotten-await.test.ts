@@ -406,6 +406,11 @@ it("values for prepare make a request fail, but not what map passes to it", asyn
   await until(() => logged.some(({ err }) => err?.message.includes("db.prepare takes no values")));
 });
 
+it("a tagged template as SQL makes a request fail, and the log says what to write", async () => {
+  expect(await post("/tagged")).toBe("500");
+  await until(() => logged.some(({ err }) => err?.message.includes("db.prepare got a tagged template")));
+});
+
 it("the log names a write that a hook makes with a request after its answer", async () => {
   expect(await post("/audited")).toBe("200");
   await until(() => JSON.stringify(logged).includes(`takes null in place of the request, at ${APP}`));
@@ -738,14 +743,6 @@ it("any other unhandled error ends the process, as in Node.js", async () => {
   if (careless.host.exitCode === null) await once(careless.host, "exit");
   expect(careless.host.exitCode).toBe(70);
   expect(errors.join("\n")).toContain("(HS_APP_CRASHED)");
-});
-
-it("a use of db in a timer that nobody catches is blamed on its line", async () => {
-  await start();
-  errors.splice(0);
-  await post("/in-a-timer").catch(() => undefined);
-  await until(() => errors.some((line) => line.includes("(HS_APP_CRASHED)")));
-  expect(errors.join("\n")).toContain(placeOf("/in-a-timer", "db.exec"));
 });
 
 it("an error that a timer throws on purpose ends the process", async () => {

@@ -146,6 +146,24 @@ it.each([
   expect(await post("/right-results")).toBe("200");
 });
 
+const IN_TIMER = "careless-timers.ts:";
+
+it.each([
+  ["/timer-with-bad-escape", IN_TIMER],
+  ["/timer-with-bad-status", IN_TIMER],
+  ["/timer-in-write", IN_TIMER],
+  ["/timer-in-read", IN_TIMER],
+  // The application has `addJob` from the source, and the host runs the bundle, so the host takes that line for the application's.
+  ["/timer-with-job", "call addJob(db, commit, name, data)"],
+])("a wrong call in a timer ends no host, and the terminal names it: %s", async (path, text) => {
+  await post(path);
+  const shown = (): string => logged.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text).join("\n");
+  await until(() => shown().includes("a callback failed") || careless.host.exitCode !== null);
+  expect(shown()).toMatch(new RegExp(`POST ${path}: a callback failed at `));
+  expect(shown()).toContain(text);
+  expect(await post("/right-results")).toBe("200");
+});
+
 it("a typo in an async listener ends no host when the client leaves, and the terminal names its line", async () => {
   const client = new AbortController();
   await fetch(`${careless.address}/typo-after-client`, { method: "POST", signal: client.signal });
