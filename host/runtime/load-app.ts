@@ -22,6 +22,8 @@ const LOAD_MS = 30_000;
 /** An application that changed within this time may still be being copied. */
 const COPYING_MS = 60_000;
 const NO_FILE = "there is no such file. Correct `app` in hotspare.yaml or --app, or copy the application there";
+const PRIVATE_TMP = /^(?:\/var)?\/tmp\//;
+const NOT_IN_TMP = `${NO_FILE}. The shipped unit gives the host a /tmp of its own; docs/install.md says where an application goes`;
 const NO_ACCESS =
   "the host may not enter one of its folders. The shipped unit also hides /home and /root; docs/install.md says where an application goes";
 const NO_PLUGIN =
@@ -40,9 +42,10 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
     found = await importModule(isAbsolute(name) ? pathToFileURL(name).href : packageUrl(name, folder));
   } catch (error) {
     if (!isAbsolute(name) || !isIncomplete(error) || existsSync(name)) throw appFailure(name, error);
+    const absent = PRIVATE_TMP.test(name) && "INVOCATION_ID" in process.env ? NOT_IN_TMP : NO_FILE;
     const reason = await access(name).then(
-      () => NO_FILE,
-      ({ code }: NodeJS.ErrnoException) => (code === "EACCES" ? NO_ACCESS : NO_FILE),
+      () => absent,
+      ({ code }: NodeJS.ErrnoException) => (code === "EACCES" ? NO_ACCESS : absent),
     );
     throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
@@ -121,8 +124,13 @@ function workerPath(name: string, worker: unknown): string {
   throw invalid(name, 'its worker is no absolute path, nor a URL such as new URL("./worker.ts", import.meta.url)');
 }
 
+const SHOWN_LETTERS = 40;
+
 function wrongEntry(entry: unknown, ids: ReadonlySet<string>): string | null {
   const { id, sql, replaces = [] } = (entry ?? {}) as { id?: unknown; sql?: unknown; replaces?: unknown };
+  if (typeof entry === "string")
+    return `is the text ${JSON.stringify(entry.trim().slice(0, SHOWN_LETTERS))}, but must be an object: write { id: "…", sql: … }`;
+  if (Array.isArray(entry)) return "is a list, but must be an object: write ... before it";
   if (typeof id === "number") return `has the number ${id} as its id, which must be a text: write id: "${id}"`;
   if (typeof id !== "string" || id === "") return "has no id";
   if (typeof sql !== "string" || sql.trim() === "") return `(${id}) ${wrongSql(sql)}`;

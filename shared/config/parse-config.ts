@@ -61,6 +61,7 @@ function refuseSyntax(reading: Reading): void {
   const hint = hintFor(written);
   const path = /^\s*(?:- +)?([\w.-]+):/.exec(written)?.[1] ?? "(syntax)";
   if (place !== null) refuseColon(reading, { path, line }, "key");
+  if (fault.code === "TAB_AS_INDENT") refuse(reading, { path, line }, "a tab as indentation", "spaces");
   refuse(reading, { path, line }, fault.message.split("\n")[0] ?? "", `YAML${hint}`);
 }
 

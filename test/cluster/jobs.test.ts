@@ -54,7 +54,7 @@ test.each(["primary", "all"] as const)(
       expect(await retryPlan(nodes, "count")).toMatchObject({
         error: { message: "name: found count, but only wrong have failed" },
       });
-      expect(await nodes.command("jobs", "--retry", "wrong")).toContain("1 job of wrong run again");
+      expect(await nodes.command("jobs", "--retry", "wrong")).toContain("1 job of wrong runs again");
       await until(async () => (await nodes.command("jobs")).includes("no such table: nowhere"), { everyMs: 100 });
       const [job] = (await ask<readonly { readonly id: string; readonly state: string }[]>("jobs")).filter(
         ({ state }) => state === "failed",

@@ -92,7 +92,7 @@ const retry = ofName({
   ],
   button: (name) => `Run ${name} again`,
   change: retryJobs,
-  done: (changed, name) => `${jobsText(changed)} of ${name} run again`,
+  done: (changed, name) => `${jobsText(changed)} of ${name} ${changed === 1 ? "runs" : "run"} again`,
 });
 
 const retryOne: JobChange = {

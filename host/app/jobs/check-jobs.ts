@@ -48,7 +48,8 @@ function checkJob(job: Job): void {
   if (schedule !== null && nextRunMs(schedule, 0) === null) throw new Error(`every: ${schedule.every} never comes`);
 }
 
-function checkNumber(field: string, found: number | undefined, least: number): void {
-  if (found === undefined || (Number.isSafeInteger(found) && found >= least)) return;
-  throw new Error(`${field}: found ${found}, expected a whole number from ${least} on`);
+function checkNumber(field: string, found: number | string | undefined, least: number): void {
+  if (found === undefined || (Number.isSafeInteger(found) && Number(found) >= least)) return;
+  const shown = typeof found === "string" ? `the text "${found}"` : found;
+  throw new Error(`${field}: found ${shown}, expected a whole number from ${least} on`);
 }

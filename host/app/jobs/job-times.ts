@@ -24,7 +24,10 @@ export function gapMsOf(job: Job | undefined): number | null {
       `rate: found ${JSON.stringify(rate)}, expected the fields jobs and per, as in { jobs: 100, per: "1m" }`,
     );
   const { jobs, per } = job.rate;
-  if (!Number.isFinite(jobs) || jobs <= 0) throw new Error(`rate.jobs: found ${jobs}, expected a number above 0`);
+  if (!Number.isFinite(jobs) || jobs <= 0)
+    throw new Error(
+      `rate.jobs: found ${typeof jobs === "number" ? jobs : JSON.stringify(jobs)}, expected a number above 0`,
+    );
   return durationMs("rate.per", per) / jobs;
 }
 

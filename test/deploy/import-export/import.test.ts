@@ -475,11 +475,13 @@ describe("hotspare import refuses", () => {
   it.each([
     [["none.db"], "ENOENT", 65],
     [["hotspare.yaml"], "it is not an SQLite database. To make one of a CSV file", 65],
+    [["empty.db"], "it is empty", 65],
     [["source.db", "--host", "host-z"], "has no host host-z", 64],
     [["source.db", "--pool", "other"], "has no pool other", 64],
     [["source.db", "--app", "./none.ts"], "HS_APP_INVALID", 78],
   ])("%j", async ([file = "", ...args], reason, exit) => {
     makeFile(source, loose);
+    writeFileSync(pool.path("empty.db"), "");
     const { code, err } = await pool.run("import", pool.path(file), ...args);
     expect(err).toContain(reason);
     expect(code).toBe(exit);

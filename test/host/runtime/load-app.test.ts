@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { runJobs } from "../../../host/app/jobs/run-jobs.ts";
 import { checkApp, loadApp, loadInTime } from "../../../host/runtime/load-app.ts";
 import { root } from "../../source-code.ts";
@@ -252,6 +252,12 @@ exports.schema = ${text};\nexports.default = () => {};`,
     ["one that throws as it is loaded", 'throw new Error("boom");', /boom/],
     ["one without a default export", "export const app = 1;", /no default export/],
     ["a default export that is no function", "export default {};", /no default export that is a function/],
+    [
+      "SQL without its entry",
+      'export default () => {}; export const schema = ["create table a (b)"];',
+      /entry 1 .* is the text "create table a \(b\)", but/,
+    ],
+    ["a list within the schema", "export default () => {}; export const schema = [[]];", /entry 1 .* is a list, but/],
     ["a schema that is no list", "export default () => {}; export const schema = {};", /schema is not an array/],
     [
       "a schema entry without id",
@@ -293,6 +299,13 @@ exports.schema = ${text};\nexports.default = () => {};`,
       await expect(loadApp(path, folder)).rejects.toThrow(reason);
     });
   }
+
+  it("a host under systemd says that it has another /tmp than its user", async () => {
+    vi.stubEnv("INVOCATION_ID", "1");
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(loadApp("/tmp/no-such-shop/app.ts", "/")).rejects.toThrow("gives the host a /tmp of its own");
+    await expect(loadApp("/srv/no-such-shop/app.ts", "/")).rejects.not.toThrow("/tmp");
+  });
 
   it("a package that is not there is named", async () => {
     await expect(loadApp("no-such-package-here", folder)).rejects.toMatchObject({

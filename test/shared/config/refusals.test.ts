@@ -629,6 +629,13 @@ const CASES: Readonly<Record<string, Case>> = {
     accepted: "one of the two",
   },
   "a key given twice": { text: add("cluster: other"), line: 9, key: "cluster", found: "unique", accepted: "YAML" },
+  "a tab before a key": {
+    text: add("health:\n\tfailures: 3"),
+    line: 10,
+    key: "failures",
+    found: "a tab as indentation",
+    accepted: "spaces",
+  },
   "an unquoted variable inside braces": {
     text: add("health: { failures: ${N:-3} }"),
     line: 9,

@@ -119,17 +119,19 @@ export class SourceFile {
   /** Returns whether the file is in WAL mode. */
   #requireDatabase(): boolean {
     const header = Buffer.alloc(HEADER_BYTES);
+    let length = 0;
     try {
       const fd = openSync(this.file, "r");
       try {
-        readSync(fd, header, 0, HEADER_BYTES, 0);
+        length = readSync(fd, header, 0, HEADER_BYTES, 0);
       } finally {
         closeSync(fd);
       }
     } catch (error) {
       throw this.refusal(isDenied(error) ? `${reasonOf(error)}. ${MAY_NOT_READ}` : reasonOf(error), error);
     }
-    if (header.toString("latin1", 0, MAGIC.length) !== MAGIC) throw this.refusal(otherKind(header, this.file));
+    if (header.toString("latin1", 0, MAGIC.length) !== MAGIC)
+      throw this.refusal(otherKind(header.subarray(0, length), this.file));
     return header[WRITE_VERSION_AT] === WAL_VERSION;
   }
 
@@ -178,6 +180,7 @@ export class SourceFile {
 
 /** Returns what a file is that begins so, and how to make a database of it. */
 function otherKind(header: Buffer, file: string): string {
+  if (header.length === 0) return "it is empty. If sqlite3 made it, that command had a wrong path, or created no table";
   const [packer] = Object.entries(PACKERS).find(([, magic]) => header.toString("hex").startsWith(magic)) ?? [];
   if (packer !== undefined) return `it is not an SQLite database: it is compressed with ${packer}. Unpack it first`;
   if (!DUMP.test(header.toString("utf8")) && !file.endsWith(".sql")) return NO_DATABASE;

@@ -8,6 +8,8 @@ test.each<readonly [object, string]>([
   [{}, "it has no function run"],
   [{ run, retry: 5 }, "found retry, accepted are run, retries,"],
   [{ run, concurrency: 0 }, "concurrency: found 0, expected a whole number from 1 on"],
+  [{ run, retries: "3" }, 'retries: found the text "3", expected a whole number'],
+  [{ run, rate: { jobs: "3", per: "1m" } }, 'rate.jobs: found "3", expected a number'],
   [{ run, retries: -1 }, "retries: found -1"],
   [{ run, timeout: "ten minutes" }, "timeout: found ten minutes, expected a duration such as 10m"],
   [{ run, timeout: "30d" }, "timeout: found 30d, expected at most 24d"],
