@@ -135,6 +135,28 @@ test("up says how an exported pool is served again", async () => {
   expect([up, again].map((one) => one.out.includes(`"served":false`))).toEqual([false, true]);
 });
 
+test("up names a forgotten pool, and is ready with all its proxies as soon as that is added again", async () => {
+  const up = startUp("--port", String(port));
+  await up.ready();
+  expect(await put("/spaces/kept", { title: "Kept" })).toBe(201);
+  await up.end();
+  const first = readFileSync(up.config, "utf8");
+  writeFileSync(up.config, `${first}pools: [{ id: other }]\n`);
+  const renamed = startUp();
+  await renamed.ready();
+  await until(async () => (await output("status", "--config", up.config)).includes("the vault still holds pool main"));
+  await output("pool", "forget", "main", "--yes", "--config", up.config);
+  await renamed.end();
+  writeFileSync(up.config, first);
+  const again = startUp();
+  await until(() => again.says(/pool main was forgotten.*hotspare pool add main/));
+  await output("pool", "add", "main", "--yes", "--config", up.config);
+  await again.ready();
+  const probes = await Promise.all([0, 1].map((proxy) => fetch(`http://127.0.0.1:${port + 10 + proxy}/api/v1/status`)));
+  expect(probes.map(({ ok }) => ok)).toEqual([true, true]);
+  expect(await read("/spaces/kept")).toMatchObject({ title: "Kept" });
+});
+
 test("up --app runs an application of one's own, in a project as `npm init` makes it, and its nodes read their configuration again by SIGHUP", async () => {
   writeFileSync(join(base, "package.json"), '{ "type": "commonjs" }');
   const app = join(base, "app.ts");
