@@ -34,7 +34,7 @@ export function backupStatus(
   });
 }
 
-const NOT_YET = "no host reports a copy yet; one begins within some 20 s";
+const NOT_YET = "no host that answers here reports a copy; after a start that takes some 20 s";
 const NO_HOST = "none of the hosts that answer has started with this entry, so nothing is copied";
 
 export function backupText({ pool, to, ageMs, problem, proof }: BackupStatus): string {
