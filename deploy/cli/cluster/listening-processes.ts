@@ -11,6 +11,13 @@ export interface Listener {
   readonly inode: string;
 }
 
+export interface ListeningProcess {
+  readonly pid: number;
+  readonly port: number;
+  /** Its command line. */
+  readonly words: readonly string[];
+}
+
 const LISTENING = "0A";
 const MAX_COMMAND = 300;
 
@@ -39,11 +46,21 @@ export function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, numbe
 
 /** Returns the process that listens on a port, such as `process 4711 (nginx: master process)`; `null`: it is not to be seen. */
 export function holderOf(port: number): string | null {
-  const inodes = readListeners().flatMap((listener) => (listener.port === port ? [listener.inode] : []));
-  const [pid] = ownersOf(new Set(inodes)).values();
-  if (pid === undefined) return null;
-  const words = (linesIn(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");
-  return `process ${pid} (${words.join(" ").slice(0, MAX_COMMAND)})`;
+  const found = processAt([port]);
+  return found && `process ${found.pid} (${found.words.join(" ").slice(0, MAX_COMMAND)})`;
+}
+
+/** Returns a process that listens on one of the ports; `null`: none is to be seen. */
+export function processAt(ports: readonly number[]): ListeningProcess | null {
+  const listeners = readListeners().filter(({ port }) => ports.includes(port));
+  const owners = ownersOf(new Set(listeners.map(({ inode }) => inode)));
+  for (const { port, inode } of listeners) {
+    const pid = owners.get(inode);
+    if (pid === undefined) continue;
+    const words = (linesIn(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");
+    return { pid, port, words };
+  }
+  return null;
 }
 
 /** The letter after the name, which may contain brackets. */

@@ -4,6 +4,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import type { SecretBytes } from "../../../shared/signature/message-key.ts";
 import { configuredCommand, type CommandContext, type CommandOptions, type RunCommand } from "../terminal/command.ts";
 import { ClusterClient } from "./cluster-client.ts";
+import { refuseOtherCluster } from "./other-cluster.ts";
 
 /** Runs `work` with a client of the cluster, and closes the client. `keys`: where the secret is not in its place yet. */
 export async function withClient<T>(
@@ -27,7 +28,9 @@ export function clusterCommand<Options extends CommandOptions>(
   run: RunCommand<Options, ClusterClient>,
   ...examples: readonly string[]
 ): void {
-  const withOne: RunCommand<Options> = (config, options, _, subject) =>
-    withClient(config, context, (client) => run(client, options, context, subject));
+  const withOne: RunCommand<Options> = (config, options, _, subject) => {
+    refuseOtherCluster(config, context.env);
+    return withClient(config, context, (client) => run(client, options, context, subject));
+  };
   configuredCommand(command, context, withOne, ...examples);
 }

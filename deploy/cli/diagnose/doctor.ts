@@ -8,6 +8,7 @@ import type { ExplainedFinding } from "./findings/explained-findings.ts";
 import { findingsText } from "./findings-text.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { Spinner } from "../terminal/spinner.ts";
+import { refuseOtherCluster } from "../cluster/other-cluster.ts";
 
 export function doctorCommand(command: Command, context: CommandContext): void {
   command.description(
@@ -17,6 +18,7 @@ export function doctorCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
+  refuseOtherCluster(config, context.env);
   const spinner = new Spinner(context, "checking the cluster");
   const facts = await gatherFacts(config, context).finally(() => spinner.end());
   const findings = diagnose(facts);

@@ -28,6 +28,7 @@ import { isShutOut } from "../../../proxy/status/proxy-status.ts";
 import { mayBeCutOff } from "../../../proxy/status/findings/judged-view.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
+import { refuseOtherCluster } from "../cluster/other-cluster.ts";
 
 interface StatusOptions extends CommandOptions {
   readonly watch?: true;
@@ -48,6 +49,7 @@ export function statusCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(config: Config, { watch, json }: StatusOptions, context: CommandContext): Promise<void> {
+  refuseOtherCluster(config, context.env);
   const unusable: unknown[] = [];
   const onUnusable = (error: unknown): void => void unusable.push(error);
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context, { onUnusable });

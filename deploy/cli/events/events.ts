@@ -22,6 +22,7 @@ import { findHost } from "../cluster/find-host.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { readCount } from "../terminal/option-values.ts";
+import { refuseOtherCluster } from "../cluster/other-cluster.ts";
 
 interface EventsOptions extends CommandOptions {
   readonly follow?: true;
@@ -52,6 +53,7 @@ export function eventsCommand(command: Command, context: CommandContext): void {
 }
 
 async function run(file: Config, options: EventsOptions, context: CommandContext): Promise<void> {
+  refuseOtherCluster(file, context.env);
   const config = await currentConfigIfKnown(file, context);
   // Reports a wrong host name as such, not as an unreachable vault.
   if (options.host !== undefined) findHost(config, options.host);

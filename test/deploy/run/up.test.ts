@@ -157,6 +157,20 @@ test("up names a forgotten pool, and is ready with all its proxies as soon as th
   expect(await read("/spaces/kept")).toMatchObject({ title: "Kept" });
 });
 
+test("commands in a project that rests do not take the nodes of another project for their own", async () => {
+  const resting = startUp("--port", String(port));
+  await resting.ready();
+  await resting.end();
+  const other = new Up(join(base, "other"), ["--port", String(port)]);
+  started.push(other);
+  await other.ready();
+  for (const command of ["status", "doctor", "events", "jobs"]) {
+    const { code, out, err } = await hotspare([command, "--config", resting.config]);
+    expect(err).toContain(`another cluster listens there, that of ${other.config}`);
+    expect([code, out]).toEqual([69, ""]);
+  }
+});
+
 test("up --app runs an application of one's own, in a project as `npm init` makes it, and its nodes read their configuration again by SIGHUP", async () => {
   writeFileSync(join(base, "package.json"), '{ "type": "commonjs" }');
   const app = join(base, "app.ts");
