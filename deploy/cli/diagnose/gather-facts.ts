@@ -1,7 +1,7 @@
 /** Collects all facts for the doctor in a limited time. A failed check is a fact, too. */
 import { statSync } from "node:fs";
 import { dirname } from "node:path";
-import type { Config, ProxyConfig, SecretSource } from "../../../shared/config/settings/config.ts";
+import type { Config, ProxyConfig, SecretSource, TlsFiles } from "../../../shared/config/settings/config.ts";
 import { filesIn } from "../../../shared/config/acme-of.ts";
 import { TLS_SECTIONS, type TlsSection } from "../../../shared/config/settings/tls-settings.ts";
 import { unwrittenEntries } from "../../../shared/live-config/write-membership.ts";
@@ -200,16 +200,24 @@ function secretFacts({ secret }: Config, { env }: CommandContext): SecretFacts {
       trouble: null,
       isKeyInvalid: false,
       keys,
-      ...(isFile && { deniedUser: deniedUserOf(source) }),
+      ...(isFile && { deniedUser: deniedUserOf(source, dirname(source)) }),
     };
   } catch (error) {
     return { source, isFile, trouble: reasonOf(error), isKeyInvalid: hasText(secret, env), keys: 0 };
   }
 }
 
-function deniedUserOf(file: string): number | undefined {
-  const [user, { uid, mode }] = [heirIn(dirname(file))?.uid, statSync(file)];
-  return uid !== user && (mode & 0o044) === 0 ? user : undefined;
+/** Returns the owner of the folder, as whom nodes probably run, if root can read the file and that user cannot. */
+function deniedUserOf(file: string, folder: string): number | undefined {
+  const [user, { uid, gid, mode }] = [heirIn(folder), statSync(file)];
+  const mayBeInGroup = gid !== 0 || user?.gid === 0;
+  return uid !== user?.uid && (mode & (mayBeInGroup ? 0o044 : 0o004)) === 0 ? user?.uid : undefined;
+}
+
+function deniedFiles({ cert, key, ca }: TlsFiles, folder: string): Pick<TlsFacts, "denied"> {
+  const files = [...new Set([cert, key, ca ?? cert])].filter((file) => deniedUserOf(file, folder) !== undefined);
+  const user = heirIn(folder)?.uid;
+  return user === undefined || files.length === 0 ? {} : { denied: { user, files } };
 }
 
 function hasText(secret: SecretSource, env: Env): boolean {
@@ -221,7 +229,7 @@ function hasText(secret: SecretSource, env: Env): boolean {
 }
 
 /** `null`: no TLS in that section, or no files of this machine. */
-function tlsFacts({ tls }: Config, section: TlsSection, { clock }: CommandContext): Promise<TlsFacts> | null {
+function tlsFacts({ tls, file }: Config, section: TlsSection, { clock }: CommandContext): Promise<TlsFacts> | null {
   const files = filesIn(tls[section]);
   if (files === null) return null;
   return readTlsMaterial(section, files)
@@ -231,6 +239,7 @@ function tlsFacts({ tls }: Config, section: TlsSection, { clock }: CommandContex
       trouble: null,
       concerns: tlsConcerns(material, clock.wallMs()),
       openKey: openKey(files.key),
+      ...deniedFiles(files, dirname(file)),
     }))
     .catch((error: unknown) => ({ section, files, trouble: reasonOf(error), concerns: [], openKey: null }));
 }

@@ -480,3 +480,12 @@ test("the cure for a folder with the data of a renamed pool asks for no restart"
   const findings = diagnose(facts({ hosts: [primary, { ...standby, report: report({}, { unfit }) }] }));
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(/needs no restart$/);
 });
+
+test("the doctor advises no restart of a host that answers it too late, and proxies in time", () => {
+  const refusal = { cause: "silent", reason: "no complete response within 2000 ms" } as const;
+  const heard = { ...status.proxies[0]!, id: "host-b", role: "standby", alarms: [], pools: [] } as never;
+  const hosts = [primary, { ...standby, report: null, refusal }];
+  const found = diagnose(facts({ hosts, status: { ...status, hosts: [heard] } }));
+  const late = found.find(({ text }) => text.startsWith("host-b accepts connections"));
+  expect(late?.mend).toMatch(/^leave host-b running/);
+});

@@ -6,8 +6,9 @@ import { execFile, execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { chmodSync, globSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { Authority } from "../../certificates.ts";
 import { Lan, whyNoLan } from "../../cluster/lan.ts";
 import { Nodes, ON_LOOPBACK } from "../../cluster/nodes.ts";
 import { MAIN } from "../../program.ts";
@@ -72,6 +73,22 @@ test.skipIf(!isRoot)("the doctor's first advice helps when the folders of the me
   execFileSync("sh", ["-c", /^run (chown -R [^,]+), then start hotspare member/.exec(advice)?.[1] ?? "false"]);
   for (const id of members) nodes.start(id);
   await content();
+});
+
+test.skipIf(!isRoot)("the doctor's advice helps when root has renewed a key that the nodes cannot read", async () => {
+  const authority = new Authority("ours");
+  const { cert, key } = authority.issue("public");
+  execFileSync("chown", ["-R", USER ?? "", dirname(key)]);
+  await startUnprivileged({ hosts: 2, extra: `tls: { public: { cert: "${cert}", key: "${key}" } }\n` });
+  onTestFinished(() => nodes.end().finally(() => authority.remove()));
+  const unreadable = async (): Promise<Found | undefined> =>
+    (await findings()).find(({ text }) => text.includes(`cannot read ${key}`));
+  expect(await unreadable()).toBeUndefined();
+  chmodSync(key, 0o600);
+  execFileSync("chown", ["root:root", key]);
+  execFileSync("sh", ["-c", (await unreadable())?.mend.replace(/^run /, "") ?? "false"]);
+  expect(String(statSync(key).uid)).toBe(USER);
+  expect(await unreadable()).toBeUndefined();
 });
 
 test.skipIf(!isRoot)("the doctor's first advice helps when no host may write to the journal of a pool", async () => {

@@ -12,6 +12,7 @@ import {
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { hasBrokenCertificate, ONLY_ONE_HAS_TLS, refusingBy, type RefusingNode } from "./trust.ts";
 import { viewLines, machineOf } from "./view-lines.ts";
+import { commandLine } from "../../terminal/command-line.ts";
 
 const SUBJECT = "certificates";
 
@@ -33,19 +34,11 @@ export function certificateFindings(facts: DoctorFacts): readonly FindingLine[] 
 }
 
 function ownFindings(
-  { section, files, trouble: reason, concerns, openKey }: TlsFacts,
+  { section, files, trouble: reason, concerns, openKey, denied }: TlsFacts,
   { wallMs, status, own }: DoctorFacts,
 ): readonly FindingLine[] {
   const links = section === "control" ? { states: [trouble.stranger] } : {};
-  if (reason !== null)
-    return [
-      lastingError(
-        SUBJECT,
-        reason,
-        `${reason.includes("does not belong to") ? `finish the renewal: copy the certificate and the key that belong together to ${files.cert} and ${files.key}. Otherwise ` : ""}check the files of tls.${section}; see docs/tls.md`,
-        links,
-      ),
-    ];
+  if (reason !== null) return [lastingError(SUBJECT, reason, unusableCure(reason, { section, files }), links)];
   const renew = `replace ${files.cert} and ${files.key} by a new certificate and its key: nodes apply them within seconds`;
   const hasJumped = [...status.hosts, ...status.proxies].some(({ id, quarantined }) => own.has(id) && quarantined);
   const today = new Date(wallMs).toISOString().slice(0, "yyyy-mm-dd".length);
@@ -61,8 +54,26 @@ function ownFindings(
       isRejected ? lastingError(SUBJECT, concern, mendOf(concern), links) : warning(SUBJECT, concern, mendOf(concern)),
     ),
     ...(openKey === null ? [] : [warning(SUBJECT, `other users can read ${openKey}`, `chmod 600 ${openKey}`)]),
+    ...(denied === undefined ? [] : [unreadable(section, denied)]),
   ];
 }
+
+function unusableCure(reason: string, { section, files }: Pick<TlsFacts, "section" | "files">): string {
+  const check = `check the files of tls.${section}; see docs/tls.md`;
+  if (reason.includes("EACCES"))
+    return `if the nodes run as this user, give that file and its folder to it with chown: they go on by themselves. Otherwise ${check}`;
+  return reason.includes("does not belong to")
+    ? `finish the renewal: copy the certificate and the key that belong together to ${files.cert} and ${files.key}. Otherwise ${check}`
+    : check;
+}
+
+/** Only a warning, because the nodes may run as root. */
+const unreadable = (section: string, { user, files }: NonNullable<TlsFacts["denied"]>): FindingLine =>
+  warning(
+    SUBJECT,
+    `tls.${section}: user ${user} owns the folder of the configuration, and cannot read ${files.join(" and ")}. Nodes of that user keep an older certificate, and wait when they start`,
+    `run ${commandLine("chown", String(user), ...files)}`,
+  );
 
 /** Pools move to the first machine with a valid certificate, and addresses follow only seconds later. */
 function orderOfRenewal({ addresses, proxies }: DoctorFacts["status"]): string {

@@ -58,6 +58,8 @@ export interface TlsFacts {
   readonly concerns: readonly TlsConcern[];
   /** The private key if other users can read it; `null`: they cannot. */
   readonly openKey: string | null;
+  /** Files that root can read, but not the user who owns the folder of the configuration. */
+  readonly denied?: { readonly user: number; readonly files: readonly string[] };
 }
 
 /** The disk with the data folder of a host on this machine. */

@@ -97,8 +97,9 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
   }
   if (findings.some(({ text }) => THERE.test(text))) {
     const ended = `the machine ${machine} refuses connections, so it runs, but not its nodes: ${names}`;
-    const mend =
-      "run hotspare doctor there, or look at their logs: they say what they wait for, or why they ended. Start them if nobody has";
+    const isHere = nodes.some(({ id }) => known.facts.own.has(id));
+    const look = isHere ? "that is this machine: mend what else the doctor names here" : "run hotspare doctor there";
+    const mend = `${look}, or look at their logs: they say what they wait for, or why they ended. Start them if nobody has`;
     return underOne(passingError(SUBJECT, ended, mend), findings);
   }
   const text = `nothing answers on the machine ${machine}: ${names}`;
@@ -126,7 +127,7 @@ function refusalFinding(
   id: string,
   { cause, reason }: Refusal,
   { at, key, unreached }: { readonly at: string; readonly key: string; readonly unreached: string | null },
-  { machine, own, config }: DoctorFacts,
+  { machine, own, config, status }: DoctorFacts,
 ): FindingLine {
   const unit = `hotspare-${key === "control" ? "host" : "proxy"}@${id}`;
   const log =
@@ -137,7 +138,10 @@ function refusalFinding(
   switch (cause) {
     case "silent":
       // The system still accepts connections for a process that does not run.
-      if (unreached === null && LATE.test(reason)) return late(id, { at, unit }, own.has(id) ? machine : null);
+      if (unreached === null && LATE.test(reason)) {
+        const isUp = status.hosts.some((host) => host.id === id && host.health === "up");
+        return late(id, { at, unit, isUp }, own.has(id) ? machine : null);
+      }
       return passingError(
         SUBJECT,
         `${id} does not answer at ${at}: ${reason}`,
@@ -182,11 +186,12 @@ const BUSY = 2;
 /**
  * The system accepts connections for a process that does not run, whatever the reason is. Only its own machine can tell.
  *
+ * @param isUp whether proxies still hear the node, which is a host
  * @param machine `null`: the node runs on another one.
  */
 function late(
   id: string,
-  { at, unit }: { readonly at: string; readonly unit: string },
+  { at, unit, isUp }: { readonly at: string; readonly unit: string; readonly isUp: boolean },
   machine: MachineFacts | null,
 ): FindingLine {
   const found = (what: string, mend: string): FindingLine =>
@@ -204,6 +209,12 @@ function late(
       `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing. If it is Hotspare itself, and pools keep moving, write health: { interval: 1s, timeout: 3s } into the configuration of the proxies`,
     );
   }
+  // A restart would throw away the work of a long schema entry.
+  if (isUp)
+    return found(
+      "proxies still hear it, so it is probably busy",
+      `leave ${id} running, and run hotspare doctor again in a minute. On its machine the doctor also tells whether that is overloaded`,
+    );
   if (state !== null)
     return found(
       `its process ${pid} runs, and hangs`,
