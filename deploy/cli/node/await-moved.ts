@@ -13,6 +13,10 @@ import {
 } from "../cluster/cluster-client.ts";
 import { awaitProgram } from "../takeover/await-program.ts";
 
+interface Unheard {
+  readonly unheard: string;
+}
+
 const LOOK_MS = 500;
 
 /** Returns `null` if all answer. @param before the cluster before the host went offline. */
@@ -22,8 +26,12 @@ export async function awaitMoved(
   before: ClusterSnapshot,
 ): Promise<HotspareError | null> {
   for (const { id: pool } of client.config.pools.filter(({ id }) => findServing(before, id)?.host.id === host)) {
-    const failure = await failureOf(client, pool);
+    const failure = await failureOf(client, pool, before);
     if (failure === null) continue;
+    if (typeof failure !== "string") {
+      const message = `It is not known whether pool ${pool} is served: ${failure.unheard}. Do not stop ${host} until hotspare status shows that it is`;
+      return new HotspareError("HS_POOL_UNSERVED", { pool, reason: failure.unheard }, { message });
+    }
     const back = `hotspare node online ${host} --no-wait. If the pool does not return by itself, run hotspare failover --pool ${pool} --to ${host}`;
     return new HotspareError("HS_POOL_UNSERVED", {
       pool,
@@ -34,13 +42,23 @@ export async function awaitMoved(
 }
 
 /** Follows the pool while one host after the other tries its program. */
-async function failureOf(client: ClusterClient, pool: PoolId): Promise<string | null> {
+async function failureOf(
+  client: ClusterClient,
+  pool: PoolId,
+  before: ClusterSnapshot,
+): Promise<string | Unheard | null> {
   const tried = new Set<string>();
+  const untilMs = client.clock.monotonicMs() + client.config.takeover.timeoutMs;
   for (let failure: string | null = null; ; await sleep(client.clock, LOOK_MS)) {
     const snapshot = await awaitTakeover(client, pool, await client.snapshot());
     const serving = findServing(snapshot, pool);
     // A schema entry may take long, and may still fail.
     if (serving === null && enteringIn(snapshot, pool) !== null) continue;
+    // Dozens of handovers keep hosts busy, and the one that does not answer in time may be the one that serves.
+    if (serving === null && failure === null && hasFallenSilent(snapshot, before)) {
+      if (client.clock.monotonicMs() < untilMs) continue;
+      return { unheard: rolesText(snapshot, pool) };
+    }
     if (serving === null) return failure ?? rolesText(snapshot, pool);
     const { host, report } = serving;
     if (tried.has(host.id)) return failure;
@@ -50,3 +68,8 @@ async function failureOf(client: ClusterClient, pool: PoolId): Promise<string | 
     if (failure === null) return null;
   }
 }
+
+const hasFallenSilent = (now: ClusterSnapshot, before: ClusterSnapshot): boolean =>
+  now.hosts.some(
+    ({ host, report }) => report === null && before.hosts.some((one) => one.host.id === host.id && one.report !== null),
+  );

@@ -80,7 +80,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
       if (pool !== undefined && context.clock.monotonicMs() >= tellAtMs) {
         tellAtMs = Number.POSITIVE_INFINITY;
         context.warn(
-          `${id} still serves ${pool}, and keeps trying to hand it over. A hook may refuse, or no other host is ready: hotspare switchover --pool ${pool} names the reason`,
+          `${id} still serves ${pool}, and keeps trying to hand it over. Hosts may be busy, a hook may refuse, or no other host is ready: hotspare switchover --pool ${pool} names the reason`,
         );
       }
       return now.state.state !== "in transition" && now.state.by !== null;

@@ -28,6 +28,17 @@ describe("node offline", () => {
     expect(nodes.toldOf("decide")).toMatchObject([{ body: { base: 0, change, by: "anna", reason: "new disks" } }]);
   });
 
+  test("waits for hosts that are too busy to answer, and does not call their pool unserved", async () => {
+    let looks = 0;
+    nodes.decided = () => {
+      leaves("host-a");
+      for (const host of ["host-b", "host-c"]) nodes.reports.delete(host);
+      nodes.reported = () => void ((looks += 1) === 6 && nodes.serve("host-b", 2));
+    };
+    expect(await node("offline", "host-a")).toMatchObject({ code: 0, out: "host-a is offline" });
+    expect(looks).toBeGreaterThanOrEqual(6);
+  });
+
   test("writes nothing the second time, and waits for the same", async () => {
     nodes.decided = () => leaves("host-b");
     await node("offline", "host-b");
