@@ -6,6 +6,7 @@ import type { Config } from "../config/settings/config.ts";
 import { pollMsOf } from "../vault/bucket-url.ts";
 import { entryOf } from "./pool-entry.ts";
 import type { HostReport, PoolReport } from "./reports.ts";
+import { APPLIES_JOURNAL, type Work } from "./work.ts";
 
 /** An entry of the application's schema that the rows of the pool break, as the reason of a host that cannot take over. */
 export const ENTRY_FAILED = /Cannot apply the schema entry/;
@@ -92,12 +93,22 @@ export const vaultWaitOf = ({ pools, probe }: Pick<HostReport, "pools" | "probe"
  * Returns why the pool's thread counts as hanging; `null`: it ticks, or the pool runs on the main thread, which is
  * checked separately.
  */
-export function hangProblemOf({ tickAgeMs }: Ticking, hangMs: number): string | null {
-  if (tickAgeMs === null || tickAgeMs === undefined || tickAgeMs < hangMs) return null;
+export function hangProblemOf(entry: Ticking, hangMs: number): string | null {
+  const { tickAgeMs } = entry;
+  if (tickAgeMs === null || tickAgeMs === undefined || tickAgeMs < hangMs * hangsAllowed(entry)) return null;
   return `its thread for the pool has not ticked for ${Math.round(tickAgeMs)} ms`;
 }
 
+/** The pool's thread encodes a record of up to 64 MiB in one piece. Any other host would need as long, after it had run the entry anew. */
+const HANGS_IN_ENTRY = 10;
+
+/** For how many `health.hang` the thread may not tick. */
+export const hangsAllowed = ({ role, work }: Ticking): number =>
+  role === "taking-over" && work !== undefined && work.what !== APPLIES_JOURNAL ? HANGS_IN_ENTRY : 1;
+
 interface Ticking {
+  readonly role?: string;
+  readonly work?: Work | undefined;
   readonly tickAgeMs?: number | null | undefined;
 }
 

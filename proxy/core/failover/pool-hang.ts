@@ -5,7 +5,7 @@
  * all pools. Such a host is down for that pool only: its route closes, its requests are sent again elsewhere, and the
  * pool needs another owner. The first report with a tick ends it.
  */
-import { hangProblemOf } from "../../../shared/wire/eligibility.ts";
+import { hangProblemOf, hangsAllowed } from "../../../shared/wire/eligibility.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import type { HostHealth } from "../health/host-health.ts";
@@ -34,7 +34,7 @@ export const isDownFor = (view: PoolView, host: NodeId, hosts: Hosts): boolean =
 function hungSince(report: Report, view: PoolView, { hangMs }: FailoverSettings): number | null {
   const entry = poolReportOf(report.body, view.pool);
   if (entry === null || hangProblemOf(entry, hangMs) === null || hasLivedSince(report, entry, view)) return null;
-  return report.sentMs - (entry.tickAgeMs ?? 0) + hangMs;
+  return report.sentMs - (entry.tickAgeMs ?? 0) + hangMs * hangsAllowed(entry);
 }
 
 /** Returns whether the host did something for the pool after this report: it answered an order, or wrote the newest fence. */

@@ -378,3 +378,16 @@ describe("three proxies that exchange their observations of a primary with a han
     expect(proxies.map((proxy) => proxy.of(ORDERS).opinion)).toEqual(["lost", "well", "well"]);
   });
 });
+
+it.each([
+  { what: "runs schema entry big", hangs: 9, orders: [] },
+  { what: "runs schema entry big", hangs: 10, orders: ["orders to host-b: pool hung"] },
+  { what: "applies the journal", hangs: 1, orders: ["orders to host-b: pool hung"] },
+])("a host that $what before it serves, and stands still for $hangs times health.hang", (one) => {
+  const work = { what: one.what, forMs: 60_000 };
+  const entering = { role: "taking-over", serving: false, work, tickAgeMs: one.hangs * HANG_MS } as const;
+  const world = atWork()
+    .after(250)
+    .all({ [A]: { [ORDERS]: entering } });
+  expect(world.orders()).toEqual(one.orders);
+});
