@@ -36,11 +36,13 @@ import { SchemaWork, STALLED_MS, type Work } from "./schema-work.ts";
 import type { StartSchemaProcess } from "../store/schema-process.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 import type { Store } from "../store/store.ts";
+import type { ClaimRoom } from "./room-claims.ts";
 
 interface ReplicaEffectsOptions {
   readonly id: PoolId;
   readonly vault: Vault;
   readonly onMembers?: boolean;
+  readonly claimRoom?: ClaimRoom;
   readonly localState: LocalState;
   readonly schema: readonly SchemaEntry[];
   readonly clock: Clock;

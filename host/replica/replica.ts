@@ -61,6 +61,7 @@ import type { StartSchemaProcess } from "../store/schema-process.ts";
 import { mayBeSettled, QUEUE_BOUNDS, WriteQueue } from "../commit/write-queue.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
+import type { ClaimRoom } from "./room-claims.ts";
 
 export interface ReplicaOptions {
   readonly id: PoolId;
@@ -73,6 +74,8 @@ export interface ReplicaOptions {
   /** Default: the vault is a folder. */
   readonly inBucket?: boolean;
   readonly onMembers?: boolean;
+  /** Default: the host has no other pool. */
+  readonly claimRoom?: ClaimRoom;
   /** See `JournalReader`. Default: nobody is asked. */
   readonly askForNews?: AskForNews;
   readonly clock: Clock;

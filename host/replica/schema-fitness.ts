@@ -6,7 +6,7 @@
  * does that again from time to time, because the rows change.
  */
 import { join, dirname } from "node:path";
-import { mkdirSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { isHotspareError, reasonOf } from "../../shared/errors.ts";
 import type { PoolId } from "../../shared/ids.ts";
@@ -22,7 +22,7 @@ export interface SchemaFitnessOptions {
   readonly schema: readonly SchemaEntry[];
   /** `null`: entries are only tried without rows. */
   readonly start: StartSchemaProcess | null;
-  readonly room: Pick<EntryRoom, "lack" | "watch" | "stop">;
+  readonly room: Pick<EntryRoom, "lack" | "watch" | "hold" | "stop">;
   readonly clock: Clock;
   /** Called when a trial has ended: `judge` may return something else. */
   readonly onTried: () => void;
@@ -35,6 +35,12 @@ interface Judged {
   readonly epoch: number;
   /** Why the host could not open the pool; `null`: it could. */
   readonly reason: string | null;
+}
+
+interface Trial {
+  readonly process: SchemaProcess;
+  /** Of its copy of the state. */
+  readonly folder: string;
 }
 
 /** The trials take at most this part of the time. */
@@ -54,7 +60,7 @@ export class SchemaFitness {
   readonly #options: SchemaFitnessOptions;
   #judged: Judged | null = null;
   #untried: string | null = null;
-  #trial: SchemaProcess | null = null;
+  #trial: Trial | null = null;
   #nextTrialMs = Number.POSITIVE_INFINITY;
   #trialMs: number | null = null;
   /** What was known when the host began to run the entries. */
@@ -111,13 +117,15 @@ export class SchemaFitness {
   /** The host runs the entries now. Call `failed` if it does not get to their end. */
   begins(): void {
     const { untried, trialMs } = this;
-    this.stop();
+    this.#endTrial();
+    this.#options.room.hold();
     this.#before = { untried, trialMs };
     this.#beganMs = this.#options.clock.monotonicMs();
   }
 
   /** Remembers a failed attempt, if a schema entry was refused: only that fails again, until the rows change. */
   failed(store: Store, error: unknown): void {
+    if (error !== this.#options.room.lack) this.#options.room.stop();
     // The entries still wait. With the rows that came after the trial they may have run for longer.
     const { trialMs } = this.#before;
     const ranMs = Math.round(this.#options.clock.monotonicMs() - this.#beganMs);
@@ -137,15 +145,31 @@ export class SchemaFitness {
     return reasonOf(withEntryPlace(error, this.#options.schema));
   }
 
-  /** Ends a trial: the host runs the entries now, or stops. */
+  /** Ends a trial, and the claim for room: the state has other entries now, or the host stops. */
   stop(): void {
-    this.#trial?.kill("it is not needed any more");
-    this.#trial = null;
+    this.#endTrial();
     this.#options.room.stop();
+  }
+
+  #endTrial(): void {
+    this.#dropTrial("it is not needed any more");
     this.#untried = null;
     this.#trialMs = null;
     this.#before = { untried: null, trialMs: null };
     this.#nextTrialMs = Number.POSITIVE_INFINITY;
+  }
+
+  /** A process that is killed cannot remove its copy, and without the folder it makes no new one. */
+  #dropTrial(why: string): void {
+    if (this.#trial === null) return;
+    const { process, folder } = this.#trial;
+    this.#trial = null;
+    process.kill(why);
+    try {
+      rmSync(folder, { recursive: true, force: true });
+    } catch {
+      // The next trial and the next start remove it, too.
+    }
   }
 
   async #try(store: Store, start: StartSchemaProcess, ids: string): Promise<void> {
@@ -153,26 +177,28 @@ export class SchemaFitness {
     this.#nextTrialMs = Number.POSITIVE_INFINITY;
     const beganMs = clock.monotonicMs();
     const folder = join(dirname(store.file), "trial");
-    const trial = start({ file: store.file, pool: id, clock, onProgress: () => undefined });
+    const process = start({ file: store.file, pool: id, clock, onProgress: () => undefined });
+    const trial = { process, folder };
     this.#trial = trial;
-    const cancel: Cancel = clock.after(MAX_TRIAL_MS, () => trial.kill("the trial took longer than an hour"));
+    const cancel: Cancel = clock.after(MAX_TRIAL_MS, () => process.kill("the trial took longer than an hour"));
     let failure: unknown = null;
     let publishMs = 0;
     try {
       mkdirSync(folder, { recursive: true });
-      trial.lowerPriority();
-      const { rowBytes = 0 } = await trial.ask({ type: "try", entries: schema, copy: join(folder, "state.db") });
+      process.lowerPriority();
+      const { rowBytes = 0 } = await process.ask({ type: "try", entries: schema, copy: join(folder, "state.db") });
       publishMs = rowBytes / PUBLISHED_PER_MS;
       if (this.#trial === trial) await this.#options.room.watch(ids, rowBytes);
     } catch (error) {
       failure = error;
     }
     cancel();
-    trial.kill("it has ended");
+    process.kill("it has ended");
     // Another trial, or the entries themselves, have begun since.
     if (this.#trial !== trial) return;
-    this.#trial = null;
+    this.#dropTrial("it has ended");
     const isRefused = isHotspareError(failure) && failure.code === "HS_SCHEMA_REFUSED";
+    if (isRefused) this.#options.room.stop();
     this.#untried =
       failure === null || isRefused
         ? null

@@ -19,7 +19,7 @@ export interface SchemaWorkOptions {
   readonly store: () => Store;
   /** `null`: the pool's own thread does everything. */
   readonly start: StartSchemaProcess | null;
-  readonly room: Pick<EntryRoom, "require">;
+  readonly room: Pick<EntryRoom, "require" | "stop">;
   readonly clock: Clock;
 }
 
@@ -66,10 +66,13 @@ export class SchemaWork {
 
   /** Returns the next missing entries; `null`: the state has all. Call `end` after the last step. */
   next(): SchemaStep | null {
-    const { store, schema, start } = this.#options;
+    const { store, schema, start, room } = this.#options;
     if (this.#isPartial) return { operations: [], begin: () => this.#run(null) };
     const operations = store().pendingSchema(schema);
-    if (operations.length === 0) return null;
+    if (operations.length === 0) {
+      room.stop();
+      return null;
+    }
     if (start === null || (this.#process === null && !mayTakeLong(operations, store().head))) return { operations };
     const ids = idsIn(operations)
       .join(", ")

@@ -31,6 +31,7 @@ import { readFirstFormat } from "../vault/first-format.ts";
 import type { HostVault } from "../vault/host-vault.ts";
 import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolPlatform } from "./executor-platform.ts";
+import type { ClaimRoom } from "../replica/room-claims.ts";
 
 export interface PoolDependencies {
   readonly own: HostConfig;
@@ -54,8 +55,9 @@ export interface PoolDependencies {
   /** Reads the newest operator decisions. Returns why they cannot be read, or `null`. */
   readonly readDecisions: () => Promise<string | null>;
   readonly readStatusFile: StatusFileReader;
-  /** All pools of the host share them. */
+  /** All pools of the host share these two. */
   readonly turns: Turns;
+  readonly claimRoom: ClaimRoom;
   readonly client: PeerClient;
   readonly platform: PoolPlatform;
   /** Replaces the configured application; `null`: use the configured one. */
@@ -181,6 +183,7 @@ function buildReplica(
     reads: config.reads === "auto" ? autoReads : config.reads,
     inBucket: isBucket(vaultPlace),
     onMembers: isOnMembers(vaultPlace),
+    claimRoom: dependencies.claimRoom,
     ...(isBucket(vaultPlace) && { askForNews: newsOf(dependencies, config.id) }),
     clock,
     random,

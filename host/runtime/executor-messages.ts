@@ -12,6 +12,7 @@ import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { PoolMessage } from "../control/control-messages.ts";
+import type { RoomClaim } from "../replica/room-claims.ts";
 
 /** What the thread is started with. */
 export interface ExecutorThreadData {
@@ -50,6 +51,7 @@ export type MainThreadRequest =
   | { readonly call: "read-status-file"; readonly host: NodeId; readonly pools: readonly PoolId[] }
   /** The main thread says "begun" when it is the pool's turn. The executor cancels the request after the handover. */
   | { readonly call: "handover-turn"; readonly idleMs: number }
+  | { readonly call: "claim-room"; readonly claim: RoomClaim }
   | { readonly call: "send"; readonly name: PeerMessage; readonly sending: Sending<PeerMessage> };
 
 export type ToExecutor =

@@ -84,6 +84,7 @@ const executor = new InlineExecutor({
   readDecisions: mainThread.readDecisions,
   readStatusFile: mainThread.readStatusFile,
   turns: mainThread.turns,
+  claimRoom: mainThread.claimRoom,
   platform: {
     openVault: (options) => new ThreadedVault(options),
     openLocalState: (options) => new DiskState({ ...options, restore: restoreInThread }),

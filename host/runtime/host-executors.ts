@@ -7,7 +7,7 @@ import type { AppListener } from "../app/http/app-listener.ts";
 import type { LoadedApp } from "../app/app.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import { ImageThreadLimit } from "../checkpoint/image-thread-limit.ts";
-import { HandoverTurns, type Turns } from "../operations/handover-turns.ts";
+import { HandoverTurns } from "../operations/handover-turns.ts";
 import { PoolScheduler } from "./pool-scheduler.ts";
 import { InlineExecutor } from "./inline-executor.ts";
 import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
@@ -15,8 +15,11 @@ import { ThreadExecutors } from "./thread-executors.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { ExecutorPlatform } from "./executor-platform.ts";
 import type { PoolDependencies } from "./build-pool.ts";
+import { roomClaims } from "../replica/room-claims.ts";
 
 type Shared = "own" | "bootId" | "vault" | "vaultPlace" | "client" | "metrics" | "readDecisions" | "readStatusFile";
+
+type AmongPools = Pick<PoolDependencies, "turns" | "claimRoom">;
 
 export interface HostExecutorsOptions extends Pick<PoolDependencies, Shared | "clock" | "random" | "log" | "die"> {
   /** Initial configuration. */
@@ -37,8 +40,9 @@ export class HostExecutors {
   constructor(options: HostExecutorsOptions) {
     const { config, own, clock, log } = options;
     const turns = new HandoverTurns(clock);
-    const main = createInlineExecutor(options, turns);
-    const threads = createThreadExecutors(options, turns);
+    const amongPools = { turns, claimRoom: roomClaims(clock) };
+    const main = createInlineExecutor(options, amongPools);
+    const threads = createThreadExecutors(options, amongPools);
     const openThread = threads && threads.open.bind(threads);
     this.main = main;
     this.#threads = threads;
@@ -68,18 +72,21 @@ export class HostExecutors {
 /** For all pools of the main thread. */
 const MAX_IMAGE_THREADS = 4;
 
-function createInlineExecutor({ capabilities, ...options }: HostExecutorsOptions, turns: Turns): InlineExecutor {
+function createInlineExecutor(
+  { capabilities, ...options }: HostExecutorsOptions,
+  amongPools: AmongPools,
+): InlineExecutor {
   const app = options.app ?? null;
   return new InlineExecutor({
     ...options,
     ...capabilities,
     app,
-    turns,
+    ...amongPools,
     imageThreadLimit: new ImageThreadLimit(MAX_IMAGE_THREADS),
   });
 }
 
-function createThreadExecutors(options: HostExecutorsOptions, turns: Turns): ThreadExecutors | null {
+function createThreadExecutors(options: HostExecutorsOptions, amongPools: AmongPools): ThreadExecutors | null {
   const {
     own,
     bootId,
@@ -98,5 +105,16 @@ function createThreadExecutors(options: HostExecutorsOptions, turns: Turns): Thr
   const { openExecutor: open } = platform;
   if (open === null || app !== undefined || own.threads === 0) return null;
   const place = { own, bootId, vaultPlace, capabilities };
-  return new ThreadExecutors({ ...place, router, client, readDecisions, readStatusFile, turns, clock, log, open, die });
+  return new ThreadExecutors({
+    ...place,
+    router,
+    client,
+    readDecisions,
+    readStatusFile,
+    ...amongPools,
+    clock,
+    log,
+    open,
+    die,
+  });
 }

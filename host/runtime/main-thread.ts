@@ -1,6 +1,6 @@
 /**
  * What the thread of an executor leaves to the main thread: reading what operators decided and what other hosts say of themselves in the
- * vault, giving turns for handovers, and sending messages to other nodes, for which the main thread has the keys and the connections.
+ * vault, sharing turns and room among pools, and sending messages to other nodes, for which the main thread has the keys and the connections.
  */
 import { HotspareError } from "../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
@@ -15,6 +15,7 @@ import type { PeerClient, PeerMessage, PeerResult } from "../../shared/wire/tran
 import type { Turns } from "../operations/handover-turns.ts";
 import type { HostStatusReading, StatusFileReader } from "../vault/host-status-files.ts";
 import type { MainThreadRequest } from "./executor-messages.ts";
+import type { ClaimRoom } from "../replica/room-claims.ts";
 
 interface StatusReading {
   readonly pools: Set<PoolId>;
@@ -42,6 +43,8 @@ export class MainThread implements PeerClient {
     const { status } = read;
     return { ...read, status: { ...status, pools: status.pools.filter(({ pool }) => pools.includes(pool as PoolId)) } };
   };
+
+  readonly claimRoom: ClaimRoom = (claim) => this.#requests.send({ call: "claim-room", claim });
 
   readonly turns: Turns = {
     run: async (idleMs, handover) => {

@@ -18,6 +18,7 @@ import { EXECUTOR_THREAD_HEAP } from "../../shared/runtime/threads/thread-heap.t
 import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
+import { hangsAllowed } from "../../shared/wire/eligibility.ts";
 import type { PeerClient } from "../../shared/wire/transport/peer-client.ts";
 import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
@@ -34,6 +35,7 @@ import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snaps
 import { forwarding } from "../control/call-handler.ts";
 import { POOL_MESSAGES } from "../control/control-messages.ts";
 import { logBusyThread } from "../app/calls/busy-thread.ts";
+import type { ClaimRoom } from "../replica/room-claims.ts";
 
 export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> {
   readonly router: Pick<ConnectionRouter, "addRoute" | "removeRoute">;
@@ -42,6 +44,7 @@ export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> 
   readonly readDecisions: () => Promise<string | null>;
   readonly readStatusFile: StatusFileReader;
   readonly turns: Turns;
+  readonly claimRoom: ClaimRoom;
   readonly clock: Clock;
   readonly log: Log;
   /** Called when the thread has crashed. */
@@ -89,13 +92,26 @@ export class ThreadExecutor implements PoolExecutor {
     readDecisions,
     readStatusFile,
     turns,
+    claimRoom,
     clock,
     log,
     onEnded,
     onOver,
     ...data
   }: ThreadExecutorOptions) {
-    this.#options = { ...data, router, client, readDecisions, readStatusFile, turns, clock, log, onEnded, onOver };
+    this.#options = {
+      ...data,
+      router,
+      client,
+      readDecisions,
+      readStatusFile,
+      turns,
+      claimRoom,
+      clock,
+      log,
+      onEnded,
+      onOver,
+    };
     this.#config = data.config;
     this.#status = { pools: [], atMs: clock.monotonicMs(), vaultTroubledMs: Number.NEGATIVE_INFINITY };
     Atomics.store(this.#tick, 0, BigInt(Math.round(clock.monotonicMs() * MICROS_PER_MS)));
@@ -232,7 +248,7 @@ export class ThreadExecutor implements PoolExecutor {
   }
 
   async #perform(request: MainThreadRequest, signal: AbortSignal, begun: () => void): Promise<unknown> {
-    const { client, readDecisions, readStatusFile, turns } = this.#options;
+    const { client, readDecisions, readStatusFile, turns, claimRoom } = this.#options;
     switch (request.call) {
       case "read-decisions":
         // By then the executors have been told of new ones.
@@ -244,6 +260,8 @@ export class ThreadExecutor implements PoolExecutor {
           begun();
           if (!signal.aborted) await once(signal, "abort");
         });
+      case "claim-room":
+        return await claimRoom(request.claim);
       case "send":
         return await client.send(request.name, { ...request.sending, signal });
     }
@@ -303,7 +321,8 @@ export class ThreadExecutor implements PoolExecutor {
 
   get #maxHangMs(): number {
     const { hangMs } = this.#config.health;
-    const maxMs = (this.#isRetiring ? 1 : HANGS_BEFORE_END) * hangMs;
+    const allowed = this.#status.pools.map(({ report }) => hangsAllowed(report));
+    const maxMs = (this.#isRetiring ? 1 : Math.max(HANGS_BEFORE_END, ...allowed)) * hangMs;
     return this.#hasBegun ? maxMs : Math.max(maxMs, MIN_START_MS);
   }
 

@@ -27,6 +27,7 @@ const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
   "2": SEEN,
   slow: SLOW,
   "slow and wrong": { id: "slow", sql: `${SLOW.sql}; ${WRONG.sql}` },
+  "20 MiB": large(20),
   "40 MiB": large(40),
   "70 MiB": large(70),
   "one space": { id: "one-space", sql: "create unique index one_space on spaces (length(space))" },

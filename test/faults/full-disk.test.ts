@@ -306,4 +306,38 @@ describeWith(["tmpfs"], "a schema entry whose rows do not fit into the vault", (
     await until(async () => (await nodes.primary()) === next);
     expect(nodes.unexpectedEnds).toEqual([]);
   });
+
+  test("a standby adds up the entries of three pools that fit one by one, and all run them when there is that much room", async () => {
+    let version = "1";
+    const entries = ["a", "b", "c"].map((id) => `{ id: ${id}, app: "${VERSIONED}", routes: [{ host: ${id}.test }] }`);
+    const { nodes, vault } = await FaultedCluster.make({
+      hosts: 2,
+      extra: `pools: [${entries.join(", ")}]`,
+      placement: { ...ON_LOOPBACK, environment: () => ({ HOTSPARE_TEST_APP: version }) },
+      disk: (point) => mountMemory(point, "size=400m"),
+    });
+    const servedBy = async (host: string): Promise<boolean> => {
+      const { pools = [] } = (await nodes.status().catch(() => null)) ?? {};
+      return pools.filter(({ state, primary }) => state === "serving" && primary === host).length === entries.length;
+    };
+    nodes.startAll();
+    await until(
+      async () => (await nodes.status().catch(() => null))?.pools.every(({ standbys }) => standbys.length > 0) === true,
+    );
+    const ballast = new Ballast(vault);
+    ballast.leaveBytes(100 * MEGABYTE);
+    await nodes.signal("host-b", "SIGTERM");
+    await until(() => servedBy("host-a"));
+    version = "20 MiB";
+    nodes.start("host-b");
+    await until(async () =>
+      /beside the entries of other pools, so the vault needs 12\d MiB/.test(await nodes.output("status")),
+    );
+    await nodes.signal("host-a", "SIGTERM");
+    const { bavail, bsize } = statfsSync(vault);
+    expect(bavail * bsize).toBeGreaterThan(90 * MEGABYTE);
+    ballast.drop();
+    await until(() => servedBy("host-b"));
+    expect(nodes.unexpectedEnds).toEqual([]);
+  });
 });

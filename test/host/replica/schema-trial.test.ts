@@ -1,4 +1,5 @@
 /** What a host says of schema entries that it tries, runs, or cannot try. The schema process does as the test says. */
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { EntryRoom } from "../../../host/replica/entry-room.ts";
@@ -48,7 +49,7 @@ beforeEach(() => {
   store = openStore({ file: join(folder.path, "state.db"), pool: POOL, walCheckpointer: "caller" });
   clock = new HandClock();
   const vault = { space: async () => ({ freeBytes: 1e9, freeInodes: 1e6 }) };
-  room = new EntryRoom({ vault, clock, onChange: () => undefined });
+  room = new EntryRoom({ id: POOL, vault, clock, onChange: () => undefined });
   asked = [];
 });
 afterEach(() => {
@@ -71,6 +72,14 @@ test("a standby is ready only after the first trial of its schema entries, and r
   asked[1]?.resolve(DONE);
   await settled();
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
+});
+
+test.each(["stop", "begins"] as const)("a trial that is cut short by %s leaves no copy of the state", (end) => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  fitness.judge(store);
+  writeFileSync(join(folder.path, "trial", "state.db"), "rows");
+  fitness[end]();
+  expect(existsSync(join(folder.path, "trial"))).toBe(false);
 });
 
 test.each([REFUSED, FULL])(
@@ -182,7 +191,8 @@ test("a schema entry of several records keeps its name and its start", async () 
 test("a vault on the disks of the hosts also needs room for what these keep of an entry", async () => {
   const MIB = 1024 * 1024;
   const vault = { space: async () => ({ freeBytes: 260 * MIB, freeInodes: 1e6 }) };
-  const roomOf = (onMembers: boolean) => new EntryRoom({ vault, onMembers, clock, onChange: () => undefined });
+  const roomOf = (onMembers: boolean) =>
+    new EntryRoom({ id: POOL, vault, onMembers, clock, onChange: () => undefined });
   await roomOf(false).require("big", 80 * MIB);
   const shared = roomOf(true);
   await expect(shared.require("big", 80 * MIB)).rejects.toThrow("so the vault needs 304 MiB");

@@ -41,6 +41,7 @@ function threadExecutors(): Opened {
     client: { send: () => Promise.reject(new Error("nobody is asked")), close: () => undefined },
     readDecisions: () => Promise.resolve(null),
     readStatusFile: () => Promise.resolve(null),
+    claimRoom: () => Promise.resolve(0),
     turns: new HandoverTurns(new HandClock()),
     clock: new HandClock(),
     log: silentLog,
