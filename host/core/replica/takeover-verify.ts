@@ -109,7 +109,12 @@ function readOn(state: ReplicaState, takeover: TakeoverAttempt, listing: Journal
     case "read":
       return askRead(state, takeover, listing, verdict.from, verdict.to);
     case "late":
-      return refuse(state, takeover, "the next record was deleted: this host needs a checkpoint", now);
+      return refuse(
+        state,
+        takeover,
+        "this host must first restore a checkpoint, because the journal begins after its state",
+        now,
+      );
     case "behind":
       return refuseBehind(state, takeover, now);
     case "missing":
