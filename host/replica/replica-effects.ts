@@ -30,13 +30,13 @@ import type { LocalState } from "./local-state.ts";
 import type { AppliedListener } from "../commit/pool-access.ts";
 import { CopyWatch } from "./copy-watch.ts";
 import type { ReplicaHooks } from "./replica-hooks.ts";
-import { EntryRoom } from "./entry-room.ts";
-import { SchemaFitness } from "./schema-fitness.ts";
-import { SchemaWork, STALLED_MS, type Work } from "./schema-work.ts";
+import { EntryRoom } from "./schema/entry-room.ts";
+import { SchemaFitness } from "./schema/schema-fitness.ts";
+import { SchemaWork, STALLED_MS, type Work } from "./schema/schema-work.ts";
 import type { StartSchemaProcess } from "../store/schema-process.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 import type { Store } from "../store/store.ts";
-import type { ClaimRoom } from "./room-claims.ts";
+import type { ClaimRoom } from "./schema/room-claims.ts";
 
 interface ReplicaEffectsOptions {
   readonly id: PoolId;

@@ -9,7 +9,7 @@ import { isServing, roleOf } from "../core/replica/step.ts";
 import type { ReplicaState } from "../core/replica/state.ts";
 import { applyProblemOf } from "../core/replica/transitions.ts";
 import type { CopyFault } from "./copy-watch.ts";
-import type { Work } from "./schema-work.ts";
+import type { Work } from "./schema/schema-work.ts";
 
 /** `lagMs` of a host that was never at the head. */
 const NEVER_MS = Number.MAX_SAFE_INTEGER;

@@ -61,7 +61,7 @@ import type { StartSchemaProcess } from "../store/schema-process.ts";
 import { mayBeSettled, QUEUE_BOUNDS, WriteQueue } from "../commit/write-queue.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
-import type { ClaimRoom } from "./room-claims.ts";
+import type { ClaimRoom } from "./schema/room-claims.ts";
 
 export interface ReplicaOptions {
   readonly id: PoolId;

@@ -31,7 +31,7 @@ import { readFirstFormat } from "../vault/first-format.ts";
 import type { HostVault } from "../vault/host-vault.ts";
 import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolPlatform } from "./executor-platform.ts";
-import type { ClaimRoom } from "../replica/room-claims.ts";
+import type { ClaimRoom } from "../replica/schema/room-claims.ts";
 
 export interface PoolDependencies {
   readonly own: HostConfig;

@@ -12,7 +12,7 @@ import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { PoolMessage } from "../control/control-messages.ts";
-import type { RoomClaim } from "../replica/room-claims.ts";
+import type { RoomClaim } from "../replica/schema/room-claims.ts";
 
 /** What the thread is started with. */
 export interface ExecutorThreadData {

@@ -15,7 +15,7 @@ import { ThreadExecutors } from "./thread-executors.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { ExecutorPlatform } from "./executor-platform.ts";
 import type { PoolDependencies } from "./build-pool.ts";
-import { roomClaims } from "../replica/room-claims.ts";
+import { roomClaims } from "../replica/schema/room-claims.ts";
 
 type Shared = "own" | "bootId" | "vault" | "vaultPlace" | "client" | "metrics" | "readDecisions" | "readStatusFile";
 

@@ -15,7 +15,7 @@ import type { PeerClient, PeerMessage, PeerResult } from "../../shared/wire/tran
 import type { Turns } from "../operations/handover-turns.ts";
 import type { HostStatusReading, StatusFileReader } from "../vault/host-status-files.ts";
 import type { MainThreadRequest } from "./executor-messages.ts";
-import type { ClaimRoom } from "../replica/room-claims.ts";
+import type { ClaimRoom } from "../replica/schema/room-claims.ts";
 
 interface StatusReading {
   readonly pools: Set<PoolId>;

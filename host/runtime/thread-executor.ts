@@ -35,7 +35,7 @@ import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snaps
 import { forwarding } from "../control/call-handler.ts";
 import { POOL_MESSAGES } from "../control/control-messages.ts";
 import { logBusyThread } from "../app/calls/busy-thread.ts";
-import type { ClaimRoom } from "../replica/room-claims.ts";
+import type { ClaimRoom } from "../replica/schema/room-claims.ts";
 
 export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> {
   readonly router: Pick<ConnectionRouter, "addRoute" | "removeRoute">;

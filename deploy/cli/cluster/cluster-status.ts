@@ -11,7 +11,7 @@ import { clusterAddresses, type ClusterAddress } from "../../../proxy/status/add
 import { askedAddresses, metricsOf } from "./asked-addresses.ts";
 import { askJson } from "./ask-json.ts";
 import { differenceText, heardView, mergedView } from "./merged-view.ts";
-import { nodesOnThisMachine, thisMachine } from "./nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "./machine/nodes-on-this-machine.ts";
 import {
   ProbeBody,
   View,

@@ -4,7 +4,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import type { SecretBytes } from "../../../shared/signature/message-key.ts";
 import { configuredCommand, type CommandContext, type CommandOptions, type RunCommand } from "../terminal/command.ts";
 import { ClusterClient } from "./cluster-client.ts";
-import { refuseOtherCluster } from "./other-cluster.ts";
+import { refuseOtherCluster } from "./machine/other-cluster.ts";
 
 /** Runs `work` with a client of the cluster, and closes the client. `keys`: where the secret is not in its place yet. */
 export async function withClient<T>(

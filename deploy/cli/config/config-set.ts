@@ -7,7 +7,7 @@ import { RELOAD_SCOPES } from "../../../shared/config/settings/setting.ts";
 import { keyOf, SETTINGS, type SettingKey } from "../../../shared/config/settings/settings.ts";
 import { setKey, lockAndEditConfig } from "../../../shared/live-config/write-config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 
 export function registerConfigSet(group: Command, context: CommandContext): void {

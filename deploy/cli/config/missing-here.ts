@@ -9,7 +9,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { TLS_SECTIONS } from "../../../shared/config/settings/tls-settings.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import { readTlsMaterial } from "../../../shared/tls/tls-material.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 
 /** Returns warnings; none if the file is only for other machines. */
 export async function missingHere(config: Config, clock: Clock): Promise<readonly string[]> {

@@ -8,7 +8,7 @@ import type { ExplainedFinding } from "./findings/explained-findings.ts";
 import { findingsText } from "./findings-text.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { refuseOtherCluster } from "../cluster/other-cluster.ts";
+import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
 export function doctorCommand(command: Command, context: CommandContext): void {
   command.description(

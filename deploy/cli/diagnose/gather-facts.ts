@@ -23,7 +23,7 @@ import { askMembers } from "../vault-reader/ask-members.ts";
 import { clusterStatus, hasOtherProxies, type ClusterStatus } from "../cluster/cluster-status.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { socketsIfUsable } from "../cluster/command-networks.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { askCopies } from "../cluster/copies/ask-copies.ts";
 import { askRefusals, type Refusals } from "./ask-refusals.ts";
 import type { Difference } from "../cluster/copies/config-differences.ts";

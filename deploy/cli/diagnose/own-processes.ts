@@ -1,7 +1,7 @@
 /** Finds the processes that listen at the addresses of nodes on this machine: who runs them, and whether they are stopped. */
 import { availableParallelism, loadavg } from "node:os";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { ownersOf, readListeners, stateOf } from "../cluster/listening-processes.ts";
+import { ownersOf, readListeners, stateOf } from "../cluster/machine/listening-processes.ts";
 import type { MachineFacts, ProcessFacts } from "./findings/facts.ts";
 
 /** Never throws. @param silent the nodes whose process matters; to find one takes a look at all processes. */

@@ -13,7 +13,7 @@ import { clusterStatus, isAsWanted, NO_GOSSIP, type ClusterStatus } from "../clu
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { fullDisks } from "./findings/disk-findings.ts";
 import type { DiskFacts } from "./findings/facts.ts";
 import { lostPools } from "./lost-pools.ts";
@@ -28,7 +28,7 @@ import { isShutOut } from "../../../proxy/status/proxy-status.ts";
 import { mayBeCutOff } from "../../../proxy/status/findings/judged-view.ts";
 import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
-import { refuseOtherCluster } from "../cluster/other-cluster.ts";
+import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
 interface StatusOptions extends CommandOptions {
   readonly watch?: true;

@@ -22,7 +22,7 @@ import { findHost } from "../cluster/find-host.ts";
 import { Spinner } from "../terminal/spinner.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { readCount } from "../terminal/option-values.ts";
-import { refuseOtherCluster } from "../cluster/other-cluster.ts";
+import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
 interface EventsOptions extends CommandOptions {
   readonly follow?: true;

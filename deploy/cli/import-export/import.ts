@@ -30,7 +30,7 @@ import {
   type PoolOption,
 } from "../terminal/command.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { leftOutTables } from "./match-tables.ts";
 import { prepareImport, type PreparedImport } from "./prepare-import.ts";
 import { publishImport, type PublishedImport } from "./publish-import.ts";

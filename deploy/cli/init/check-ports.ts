@@ -7,7 +7,7 @@ import { type Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { Address } from "../../../shared/net/address.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
-import { holderOf } from "../cluster/listening-processes.ts";
+import { holderOf } from "../cluster/machine/listening-processes.ts";
 
 const LISTENS = "another process listens there";
 

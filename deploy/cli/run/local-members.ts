@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { loadConfig } from "../../../shared/config/load-config.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { initCluster } from "../init/init-cluster.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { LocalNode } from "./local-node.ts";

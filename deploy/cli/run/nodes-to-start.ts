@@ -5,7 +5,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { isPortFree } from "../init/check-ports.ts";
 
 export interface StartingNodes {

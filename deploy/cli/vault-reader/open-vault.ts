@@ -9,7 +9,7 @@ import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
 import { checkVaultIdentity, type VaultIdentity } from "../../../shared/vault/vault-identity.ts";
 import { placeLabel, vaultPlaceOf } from "../../../shared/vault/vault-place.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { nodesOnThisMachine, thisMachine } from "../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { nodesOnThisMachine, type Machine } from "../../../deploy/cli/cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, type Machine } from "../../../deploy/cli/cluster/machine/nodes-on-this-machine.ts";
 import { configOf, OPEN_SPACES } from "../../shared/config/example-config.ts";
 
 const machine: Machine = {

@@ -2,9 +2,9 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { EntryRoom } from "../../../host/replica/entry-room.ts";
-import { SchemaFitness } from "../../../host/replica/schema-fitness.ts";
-import { SchemaWork } from "../../../host/replica/schema-work.ts";
+import { EntryRoom } from "../../../host/replica/schema/entry-room.ts";
+import { SchemaFitness } from "../../../host/replica/schema/schema-fitness.ts";
+import { SchemaWork } from "../../../host/replica/schema/schema-work.ts";
 import type { Done, StartSchemaProcess } from "../../../host/store/schema-process.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { openStore, type SqliteStore } from "../../../host/store/sqlite-store.ts";

@@ -5,7 +5,7 @@ import type { Config } from "../../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../../shared/errors.ts";
 import type { PoolId } from "../../../../shared/ids.ts";
 import { servingHost } from "../../cluster/cluster-client.ts";
-import { nodesOnThisMachine, thisMachine } from "../../cluster/nodes-on-this-machine.ts";
+import { nodesOnThisMachine, thisMachine } from "../../cluster/machine/nodes-on-this-machine.ts";
 import { withClient } from "../../cluster/with-client.ts";
 import type { CommandContext } from "../../terminal/command.ts";
 import { findTriggerWrites, formerValues, withoutTriggers } from "./insert-triggers.ts";

@@ -2,11 +2,11 @@
  * Keeps a host from beginning schema entries whose rows do not fit into the vault, beside those of its other pools. Each host would begin
  * them anew, and leave its parts there until no pool could write.
  */
-import type { Clock } from "../../shared/clock.ts";
-import { HotspareError } from "../../shared/errors.ts";
-import type { PoolId } from "../../shared/ids.ts";
-import { RepeatingTask } from "../../shared/runtime/repeating-task.ts";
-import { MIN_FREE, type Vault } from "../../shared/vault/vault.ts";
+import type { Clock } from "../../../shared/clock.ts";
+import { HotspareError } from "../../../shared/errors.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import { RepeatingTask } from "../../../shared/runtime/repeating-task.ts";
+import { MIN_FREE, type Vault } from "../../../shared/vault/vault.ts";
 import type { ClaimRoom } from "./room-claims.ts";
 
 export interface EntryRoomOptions {

@@ -7,14 +7,14 @@
  */
 import { join, dirname } from "node:path";
 import { mkdirSync, rmSync } from "node:fs";
-import type { Cancel, Clock } from "../../shared/clock.ts";
-import { isHotspareError, reasonOf } from "../../shared/errors.ts";
-import type { PoolId } from "../../shared/ids.ts";
-import { mayTakeLong } from "../store/long-operations.ts";
-import type { SchemaProcess, StartSchemaProcess } from "../store/schema-process.ts";
-import type { Store } from "../store/store.ts";
-import { withEntryPlace } from "../store/schema/entry-place.ts";
-import { idsIn, type SchemaEntry } from "../store/schema/schema-entries.ts";
+import type { Cancel, Clock } from "../../../shared/clock.ts";
+import { isHotspareError, reasonOf } from "../../../shared/errors.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import { mayTakeLong } from "../../store/long-operations.ts";
+import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
+import type { Store } from "../../store/store.ts";
+import { withEntryPlace } from "../../store/schema/entry-place.ts";
+import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
 import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaFitnessOptions {

@@ -2,15 +2,15 @@
  * Runs schema entries, and records that repeat them, in a process of their own if they may take long. Says since when,
  * because proxies must not replace a host that works.
  */
-import type { Clock } from "../../shared/clock.ts";
-import { assert, isHotspareError } from "../../shared/errors.ts";
-import type { Head } from "../../shared/formats/journal/head.ts";
-import { operationsOf, type EncodedRecord, type Operation } from "../../shared/formats/journal/record.ts";
-import type { PoolId } from "../../shared/ids.ts";
-import { mayTakeLong } from "../store/long-operations.ts";
-import type { SchemaProcess, StartSchemaProcess } from "../store/schema-process.ts";
-import { idsIn, type SchemaEntry } from "../store/schema/schema-entries.ts";
-import type { OperationsBatch, Store } from "../store/store.ts";
+import type { Clock } from "../../../shared/clock.ts";
+import { assert, isHotspareError } from "../../../shared/errors.ts";
+import type { Head } from "../../../shared/formats/journal/head.ts";
+import { operationsOf, type EncodedRecord, type Operation } from "../../../shared/formats/journal/record.ts";
+import type { PoolId } from "../../../shared/ids.ts";
+import { mayTakeLong } from "../../store/long-operations.ts";
+import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
+import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
+import type { OperationsBatch, Store } from "../../store/store.ts";
 import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaWorkOptions {

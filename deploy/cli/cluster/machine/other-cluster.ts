@@ -3,13 +3,13 @@
  * would take the nodes of the one that runs for those of the other.
  */
 import { resolve } from "node:path";
-import type { Env } from "../../../shared/config/env-substitution.ts";
-import { loadConfig } from "../../../shared/config/load-config.ts";
-import { readSecretText } from "../../../shared/config/read-secret.ts";
-import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError } from "../../../shared/errors.ts";
-import { linkOf } from "../../../shared/local-files.ts";
-import { formatAddress, isLoopback } from "../../../shared/net/address.ts";
+import type { Env } from "../../../../shared/config/env-substitution.ts";
+import { loadConfig } from "../../../../shared/config/load-config.ts";
+import { readSecretText } from "../../../../shared/config/read-secret.ts";
+import type { Config } from "../../../../shared/config/settings/config.ts";
+import { HotspareError } from "../../../../shared/errors.ts";
+import { linkOf } from "../../../../shared/local-files.ts";
+import { formatAddress, isLoopback } from "../../../../shared/net/address.ts";
 import { processAt } from "./listening-processes.ts";
 
 /** @throws {HotspareError} HS_UNREACHABLE if the nodes at the addresses of this cluster are those of another one. */

@@ -3,11 +3,11 @@
  * no other, because it means a different machine everywhere.
  */
 import { lookup } from "node:dns/promises";
-import type { Clock } from "../../../shared/clock.ts";
-import type { Config } from "../../../shared/config/settings/config.ts";
-import { isLoopback, isWildcard } from "../../../shared/net/address.ts";
-import { ownAddresses } from "../../../shared/net/this-machine.ts";
-import { withTimeout } from "../../../shared/deadline.ts";
+import type { Clock } from "../../../../shared/clock.ts";
+import type { Config } from "../../../../shared/config/settings/config.ts";
+import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
+import { ownAddresses } from "../../../../shared/net/this-machine.ts";
+import { withTimeout } from "../../../../shared/deadline.ts";
 
 export interface Machine {
   /** Addresses of the machine's interfaces. */

@@ -2,7 +2,7 @@
  * Finds the processes that listen on this machine, as Linux shows them. Other systems, and processes of other users for
  * anybody but root, show less. Nothing here throws, because a process may end at any moment.
  */
-import { linesIn, linkOf, namesIn } from "../../../shared/local-files.ts";
+import { linesIn, linkOf, namesIn } from "../../../../shared/local-files.ts";
 
 export interface Listener {
   readonly port: number;
