@@ -56,7 +56,7 @@ const LOCKED = "another program holds a lock on it, and all writes wait";
 
 const MIB = 1024 * 1024;
 /** Size of a record without its definitions and header. */
-const ENTRY_BYTES = MAX_RECORD_BYTES - 2 * MIB;
+export const ENTRY_BYTES = MAX_RECORD_BYTES - 2 * MIB;
 /**
  * Up to this size the pages that a record changes fit into memory. For a larger one SQLite makes a temporary file,
  * which costs as much as the changes themselves.

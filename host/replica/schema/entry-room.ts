@@ -7,6 +7,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { RepeatingTask } from "../../../shared/runtime/repeating-task.ts";
 import { MIN_FREE, type Vault } from "../../../shared/vault/vault.ts";
+import { ENTRY_BYTES } from "../../store/sqlite-store.ts";
 import type { ClaimRoom } from "./room-claims.ts";
 
 export interface EntryRoomOptions {
@@ -33,6 +34,10 @@ const LARGE_BYTES = 8 * MIB;
 const COUNTED_BYTES = MIB;
 /** A host keeps the rows in its write-ahead log and then in its database, on the disk on which its member keeps them, too. */
 const COPIES_ON_MEMBERS = 3;
+/** An entry of several records also passes through a table of parts: up to three times in the log, and twice in the database. */
+const COPIES_OF_PARTS = 7;
+/** So many more rows than in the trial may an entry write, and still count as the one that has fitted. */
+const GROWTH = 1.1;
 const LOOK_MS = 2000;
 
 export class EntryRoom {
@@ -41,6 +46,7 @@ export class EntryRoom {
   #lack: HotspareError | null = null;
   /** Whether the host runs entries that have fitted. They keep their claim, whatever is free meanwhile. */
   #isHeld = false;
+  #watchedBytes = 0;
 
   constructor(options: EntryRoomOptions) {
     this.#options = options;
@@ -64,8 +70,7 @@ export class EntryRoom {
 
   /** For entries that the host runs now. @throws {HotspareError} HS_SCHEMA_REFUSED, and watches on, if they do not fit */
   async require(ids: string, bytes: number): Promise<void> {
-    // Pools that began together have used a part of their claims. If these counted again, all would give up and begin anew.
-    await this.#watch({ ids, bytes }, this.#isHeld);
+    await this.#watch({ ids, bytes }, this.#isHeld && bytes <= this.#watchedBytes * GROWTH);
     if (this.#lack !== null) throw this.#lack;
     this.hold();
   }
@@ -76,29 +81,33 @@ export class EntryRoom {
     [this.#task, this.#lack, this.#isHeld] = [null, null, false];
   }
 
+  /**
+   * @param isAdmitted the entries have fitted, and have run. They and those of other pools have used a part of their room by now. If that
+   * counted against them, they would give up and begin anew for ever. So the first look asks only for the copy in the vault.
+   */
   async #watch(entries: Entries, isAdmitted: boolean): Promise<void> {
     this.#task?.stop();
     if (entries.bytes < COUNTED_BYTES) return this.stop();
     const { vault, clock, onChange, onMembers = false } = this.#options;
-    const copies = onMembers ? COPIES_ON_MEMBERS : 1;
-    const ownBytes = entries.bytes * copies;
-    const look = async (isAlone: boolean): Promise<boolean> => {
+    const ownBytes = entries.bytes * copiesOf(entries, onMembers);
+    const smallBytes = LARGE_BYTES * (onMembers ? COPIES_ON_MEMBERS : 1);
+    const look = async (hasRun: boolean): Promise<boolean> => {
       // An unknown amount of space is no reason to wait.
       const { freeBytes = Number.POSITIVE_INFINITY } = (await vault.space().catch(() => null)) ?? {};
       if (this.#task !== task) return false;
       const roomBytes = freeBytes - MIN_FREE.freeBytes;
       const claimed = await this.#claim(ownBytes, roomBytes);
       if (this.#task !== task || this.#isHeld) return false;
-      const [before, allBytes] = [this.#lack?.message, ownBytes + (isAlone ? 0 : claimed)];
-      const fits = allBytes < LARGE_BYTES * copies || allBytes <= roomBytes;
-      const lack = fits ? null : lackOf(entries, allBytes + MIN_FREE.freeBytes, allBytes > ownBytes);
+      const [before, allBytes] = [this.#lack?.message, hasRun ? entries.bytes : ownBytes + claimed];
+      const fits = allBytes < smallBytes || allBytes <= roomBytes;
+      const lack = fits ? null : lackOf(entries, ownBytes + claimed + MIN_FREE.freeBytes, claimed > 0);
       if (lack?.message === before) return false;
       this.#lack = lack;
       return true;
     };
     const work = async (): Promise<void> => ((await look(false)) ? onChange() : undefined);
     const task = new RepeatingTask({ clock, gapMs: LOOK_MS, work });
-    [this.#task, this.#isHeld] = [task, false];
+    [this.#task, this.#isHeld, this.#watchedBytes] = [task, false, entries.bytes];
     await look(isAdmitted);
   }
 
@@ -107,6 +116,11 @@ export class EntryRoom {
     const { id: pool, claimRoom } = this.#options;
     return (await claimRoom?.({ pool, bytes, roomBytes }).catch(() => 0)) ?? 0;
   }
+}
+
+function copiesOf({ bytes }: Entries, onMembers: boolean): number {
+  if (!onMembers) return 1;
+  return bytes > ENTRY_BYTES ? COPIES_OF_PARTS : COPIES_ON_MEMBERS;
 }
 
 function lackOf({ ids: id, bytes }: Entries, neededBytes: number, hasOthers: boolean): HotspareError {

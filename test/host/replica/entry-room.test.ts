@@ -28,7 +28,8 @@ test.each([
   { entries: "fit together", free: 586, sizes: [58, 58, 58], expected: [0, 0, 0] },
   { entries: "are small, but not together", free: 80, sizes: [5, 5], expected: [94, 94] },
   { entries: "are small also together", free: 70, sizes: [2, 2], expected: [0, 0] },
-  { entries: "have one that never fits", free: 420, sizes: [1000, 58], expected: [3238, 0] },
+  { entries: "have one that never fits", free: 420, sizes: [1000, 58], expected: [7238, 0] },
+  { entries: "take several records", free: 345, sizes: [86], expected: [666] },
   { entries: "have one without rows", free: 300, sizes: [58, 58, 0], expected: [412, 412, 0] },
 ])("pools ask for the room of all entries if these $entries", async ({ free, sizes, expected }) => {
   const { needs } = await tried(free, sizes);
@@ -43,11 +44,11 @@ test("room for one of two waiting entries lets neither begin", async () => {
 });
 
 test("an entry that runs keeps its claim while it uses the room up, and gives it back at its end", async () => {
-  const { disk, needs, rooms } = await tried(420, [80, 30]);
+  const { disk, needs, rooms } = await tried(420, [60, 30]);
   rooms[0]?.hold();
-  await rooms[0]?.require("big", 80 * MIB);
+  await rooms[0]?.require("big", 60 * MIB);
   disk.freeMiB = 200;
-  for (let look = 0; look < 20; look += 1) expect(await needs()).toEqual([0, 394]);
+  for (let look = 0; look < 20; look += 1) expect(await needs()).toEqual([0, 334]);
   rooms[0]?.stop();
   expect(await needs()).toEqual([0, 0]);
 });
@@ -59,6 +60,18 @@ test("entries that began together do not give up because of the room that they h
   disk.freeMiB -= 58;
   await Promise.all(rooms.map((room) => room.require("big", 58 * MIB)));
   expect(await needs()).toEqual([0, 0, 0]);
+});
+
+test("an entry that got exactly its room goes on after it has used a part, unless it has grown or somebody took the rest", async () => {
+  const outcome = async (leftMiB: number, ranMiB: number): Promise<string> => {
+    const { disk, rooms } = await tried(238, [58]);
+    rooms[0]?.hold();
+    disk.freeMiB = leftMiB;
+    return await Promise.resolve(rooms[0]?.require("big", ranMiB * MIB)).then(() => "goes on", String);
+  };
+  expect(await outcome(180, 58)).toBe("goes on");
+  expect(await outcome(100, 58)).toContain("needs 238 MiB");
+  expect(await outcome(180, 80)).toContain("needs 624 MiB");
 });
 
 test("the claim of a pool whose thread has crashed ends", async () => {

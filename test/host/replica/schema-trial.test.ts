@@ -195,6 +195,6 @@ test("a vault on the disks of the hosts also needs room for what these keep of a
     new EntryRoom({ id: POOL, vault, onMembers, clock, onChange: () => undefined });
   await roomOf(false).require("big", 80 * MIB);
   const shared = roomOf(true);
-  await expect(shared.require("big", 80 * MIB)).rejects.toThrow("so the vault needs 304 MiB");
+  await expect(shared.require("big", 80 * MIB)).rejects.toThrow("so the vault needs 624 MiB");
   shared.stop();
 });
