@@ -489,3 +489,20 @@ test("the doctor advises no restart of a host that answers it too late, and prox
   const late = found.find(({ text }) => text.startsWith("host-b accepts connections"));
   expect(late?.mend).toMatch(/^leave host-b running/);
 });
+
+test.each([
+  [250, 250, "write health: { interval: 1s, timeout: 3s }"],
+  [1000, 3000, "needs more cores"],
+])(
+  "on an overloaded machine with probes each %i ms the doctor advises only what is not set yet",
+  (intervalMs, timeoutMs, cure) => {
+    const { config } = facts();
+    const refusal = { cause: "silent", reason: "no complete response within 2000 ms" } as const;
+    const overloaded = facts({
+      config: { ...config, health: { ...config.health, intervalMs, timeoutMs } },
+      hosts: [{ ...primary, report: null, refusal }, standby],
+      machine: { processes: [], load: 40, cores: 2 },
+    });
+    expect(diagnose(overloaded).find(({ text }) => text.includes("is overloaded"))?.mend).toContain(cure);
+  },
+);

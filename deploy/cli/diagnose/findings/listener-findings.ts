@@ -140,7 +140,7 @@ function refusalFinding(
       // The system still accepts connections for a process that does not run.
       if (unreached === null && LATE.test(reason)) {
         const isUp = status.hosts.some((host) => host.id === id && host.health === "up");
-        return late(id, { at, unit, isUp }, own.has(id) ? machine : null);
+        return late(id, { at, unit, isUp, health: config.health }, own.has(id) ? machine : null);
       }
       return passingError(
         SUBJECT,
@@ -183,17 +183,25 @@ const LATE = /^no complete response within /;
 /** Of each processor so many threads may want a turn before a node may answer too late. */
 const BUSY = 2;
 
+interface LateNode {
+  readonly at: string;
+  readonly unit: string;
+  /** Whether it is a host that proxies still hear. */
+  readonly isUp: boolean;
+  readonly health: DoctorFacts["config"]["health"];
+}
+
+const fewerMoves = ({ intervalMs, timeoutMs }: LateNode["health"]): string =>
+  intervalMs >= 1000 && timeoutMs >= 3000
+    ? "the machine needs more cores for this work"
+    : "write health: { interval: 1s, timeout: 3s } into the configuration of the proxies";
+
 /**
  * The system accepts connections for a process that does not run, whatever the reason is. Only its own machine can tell.
  *
- * @param isUp whether proxies still hear the node, which is a host
  * @param machine `null`: the node runs on another one.
  */
-function late(
-  id: string,
-  { at, unit, isUp }: { readonly at: string; readonly unit: string; readonly isUp: boolean },
-  machine: MachineFacts | null,
-): FindingLine {
+function late(id: string, { at, unit, isUp, health }: LateNode, machine: MachineFacts | null): FindingLine {
   const found = (what: string, mend: string): FindingLine =>
     passingError(SUBJECT, `${id} accepts connections at ${at} and does not answer: ${what}`, mend, {
       states: [trouble.node(id)],
@@ -206,7 +214,7 @@ function late(
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
     return found(
       `this machine is overloaded, with a load of ${load}`,
-      `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing. If it is Hotspare itself, and pools keep moving, write health: { interval: 1s, timeout: 3s } into the configuration of the proxies`,
+      `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing. If it is Hotspare itself, and pools keep moving, ${fewerMoves(health)}`,
     );
   }
   // A restart would throw away the work of a long schema entry.
