@@ -983,13 +983,16 @@ test("the doctor promises no chown while a file of root fills the disk", () => {
   expect(lines.map(({ subject }) => subject)).not.toContain("data folders");
 });
 
-test("the doctor does not blame the disk of a host whose main thread stands still", () => {
+test.each([
+  [{ mainTickAgeMs: 4000 }, "has not ticked"],
+  [{ isStopping: true }, "is stopping"],
+] as const)("the doctor does not blame the disk of a host that reports %o", (reported, cause) => {
   const { vault } = vaultIs({
     hints: [seen.hints[0]!, { host: "host-b", moves: false, isPresent: true, lateMs: null }],
   });
-  const hung = { ...withStandby({ report: report({ mainTickAgeMs: 4000 }) }), vault };
+  const hung = { ...withStandby({ report: report(reported) }), vault };
   expect(found(hung).map(({ text }) => text)).not.toContainEqual(expect.stringContaining("no write has appeared"));
-  expect(found(hung).map(({ text }) => text)).toContainEqual(expect.stringContaining("has not ticked"));
+  expect(found(hung).map(({ text }) => text)).toContainEqual(expect.stringContaining(cause));
 });
 
 test("the doctor does not let nodes turn tls.data on one after the other", () => {

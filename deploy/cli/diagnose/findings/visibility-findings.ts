@@ -96,9 +96,10 @@ function ownReport({ host, report }: Responding, { config }: DoctorFacts): reado
     : [ok(SUBJECT, text)];
 }
 
-/** A host that cannot write at all has its own finding, and so has one whose main thread stands still. */
+/** A host that cannot write at all has its own finding, and so has one that stops, or whose main thread stands still. */
 function visibleFromHere({ host, report }: Responding, { vault, isVaultMoving }: DoctorFacts): readonly FindingLine[] {
   if (!vault.seen || isVaultMoving || !report.probe.ok || report.mainTickAgeMs > STALLED_MS) return [];
+  if (report.isStopping === true) return [];
   return hintFindings(
     host.id,
     vault.hints.find((hint) => hint.host === host.id),
