@@ -71,6 +71,7 @@ const LAYERS: readonly string[] = [
   "host/voting",
   "host/replica",
   "host/replica/schema",
+  "host/among-pools",
   "host/checkpoint",
   "host/commit",
   "host/core/policy",

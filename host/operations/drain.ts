@@ -14,7 +14,7 @@ import {
   type Decisions,
 } from "../../shared/formats/revisions/decisions.ts";
 import type { Handover } from "./handover.ts";
-import type { InTurn } from "./handover-turns.ts";
+import type { InTurn } from "../among-pools/turns.ts";
 import type { PoolCheckpoints } from "../replica/pool-checkpoints.ts";
 import type { Replica } from "../replica/replica.ts";
 

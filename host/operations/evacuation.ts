@@ -10,7 +10,7 @@ import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { Replica } from "../replica/replica.ts";
 import type { Handover } from "./handover.ts";
-import type { InTurn } from "./handover-turns.ts";
+import type { InTurn } from "../among-pools/turns.ts";
 
 export interface EvacuationOptions {
   readonly pool: Pick<Replica, "serving" | "copyFault" | "shortage" | "refusal">;

@@ -6,7 +6,7 @@ import type { Log } from "../../shared/log.ts";
 import { maintenanceAt, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { Evacuation } from "./evacuation.ts";
 import { Handover } from "./handover.ts";
-import type { InTurn, Turns } from "./handover-turns.ts";
+import type { InTurn, Turns } from "../among-pools/turns.ts";
 import type { NextHosts } from "../program/process/program-failures.ts";
 import type { UnrepeatableRequests } from "../app/unrepeatable-requests.ts";
 import type { RoleHooks } from "../hooks/role-hooks.ts";

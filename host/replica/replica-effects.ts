@@ -36,13 +36,15 @@ import { SchemaWork, STALLED_MS, type Work } from "./schema/schema-work.ts";
 import type { StartSchemaProcess } from "../store/schema-process.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 import type { Store } from "../store/store.ts";
-import type { ClaimRoom } from "./schema/room-claims.ts";
+import type { ClaimRoom } from "../among-pools/room-claims.ts";
+import type { Turns } from "../among-pools/turns.ts";
 
 interface ReplicaEffectsOptions {
   readonly id: PoolId;
   readonly vault: Vault;
   readonly onMembers?: boolean;
   readonly claimRoom?: ClaimRoom;
+  readonly trials?: Turns;
   readonly localState: LocalState;
   readonly schema: readonly SchemaEntry[];
   readonly clock: Clock;
@@ -93,7 +95,7 @@ export class ReplicaEffects {
     const store = (): Store => options.localState.store;
     this.copy = new CopyWatch(() => store().file, clock);
     const room = new EntryRoom({ ...options, onChange: () => this.#judgeSchema() });
-    this.#fitness = new SchemaFitness({ id, schema, start, room, clock, onTried: () => this.#judgeSchema() });
+    this.#fitness = new SchemaFitness({ ...options, start, room, onTried: () => this.#judgeSchema() });
     this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock });
   }
 

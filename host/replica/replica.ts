@@ -61,7 +61,8 @@ import type { StartSchemaProcess } from "../store/schema-process.ts";
 import { mayBeSettled, QUEUE_BOUNDS, WriteQueue } from "../commit/write-queue.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
-import type { ClaimRoom } from "./schema/room-claims.ts";
+import type { ClaimRoom } from "../among-pools/room-claims.ts";
+import type { Turns } from "../among-pools/turns.ts";
 
 export interface ReplicaOptions {
   readonly id: PoolId;
@@ -74,8 +75,9 @@ export interface ReplicaOptions {
   /** Default: the vault is a folder. */
   readonly inBucket?: boolean;
   readonly onMembers?: boolean;
-  /** Default: the host has no other pool. */
+  /** Default of both: the host has no other pool. */
   readonly claimRoom?: ClaimRoom;
+  readonly trials?: Turns;
   /** See `JournalReader`. Default: nobody is asked. */
   readonly askForNews?: AskForNews;
   readonly clock: Clock;

@@ -29,9 +29,8 @@ import { PoolDataFolder } from "../replica/pool-data-folder.ts";
 import { Replica } from "../replica/replica.ts";
 import { readFirstFormat } from "../vault/first-format.ts";
 import type { HostVault } from "../vault/host-vault.ts";
-import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolPlatform } from "./executor-platform.ts";
-import type { ClaimRoom } from "../replica/schema/room-claims.ts";
+import type { AmongPools } from "../among-pools/among-pools.ts";
 
 export interface PoolDependencies {
   readonly own: HostConfig;
@@ -55,9 +54,7 @@ export interface PoolDependencies {
   /** Reads the newest operator decisions. Returns why they cannot be read, or `null`. */
   readonly readDecisions: () => Promise<string | null>;
   readonly readStatusFile: StatusFileReader;
-  /** All pools of the host share these two. */
-  readonly turns: Turns;
-  readonly claimRoom: ClaimRoom;
+  readonly amongPools: AmongPools;
   readonly client: PeerClient;
   readonly platform: PoolPlatform;
   /** Replaces the configured application; `null`: use the configured one. */
@@ -183,7 +180,8 @@ function buildReplica(
     reads: config.reads === "auto" ? autoReads : config.reads,
     inBucket: isBucket(vaultPlace),
     onMembers: isOnMembers(vaultPlace),
-    claimRoom: dependencies.claimRoom,
+    claimRoom: dependencies.amongPools.claimRoom,
+    trials: dependencies.amongPools.trials,
     ...(isBucket(vaultPlace) && { askForNews: newsOf(dependencies, config.id) }),
     clock,
     random,

@@ -12,7 +12,8 @@ import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { PoolMessage } from "../control/control-messages.ts";
-import type { RoomClaim } from "../replica/schema/room-claims.ts";
+import type { RoomClaim } from "../among-pools/room-claims.ts";
+import type { TurnKind } from "../among-pools/among-pools.ts";
 
 /** What the thread is started with. */
 export interface ExecutorThreadData {
@@ -49,8 +50,8 @@ export interface PoolRequest {
 export type MainThreadRequest =
   | { readonly call: "read-decisions" }
   | { readonly call: "read-status-file"; readonly host: NodeId; readonly pools: readonly PoolId[] }
-  /** The main thread says "begun" when it is the pool's turn. The executor cancels the request after the handover. */
-  | { readonly call: "handover-turn"; readonly idleMs: number }
+  /** The main thread says "begun" when it is the pool's turn. The executor cancels the request after its work. */
+  | { readonly call: "turn"; readonly kind: TurnKind; readonly idleMs: number }
   | { readonly call: "claim-room"; readonly claim: RoomClaim }
   | { readonly call: "send"; readonly name: PeerMessage; readonly sending: Sending<PeerMessage> };
 

@@ -83,8 +83,7 @@ const executor = new InlineExecutor({
   client: mainThread,
   readDecisions: mainThread.readDecisions,
   readStatusFile: mainThread.readStatusFile,
-  turns: mainThread.turns,
-  claimRoom: mainThread.claimRoom,
+  amongPools: mainThread.amongPools,
   platform: {
     openVault: (options) => new ThreadedVault(options),
     openLocalState: (options) => new DiskState({ ...options, restore: restoreInThread }),

@@ -7,7 +7,6 @@ import type { AppListener } from "../app/http/app-listener.ts";
 import type { LoadedApp } from "../app/app.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import { ImageThreadLimit } from "../checkpoint/image-thread-limit.ts";
-import { HandoverTurns } from "../operations/handover-turns.ts";
 import { PoolScheduler } from "./pool-scheduler.ts";
 import { InlineExecutor } from "./inline-executor.ts";
 import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
@@ -15,11 +14,9 @@ import { ThreadExecutors } from "./thread-executors.ts";
 import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snapshot.ts";
 import type { ExecutorPlatform } from "./executor-platform.ts";
 import type { PoolDependencies } from "./build-pool.ts";
-import { roomClaims } from "../replica/schema/room-claims.ts";
+import { amongPoolsOf, type AmongPools } from "../among-pools/among-pools.ts";
 
 type Shared = "own" | "bootId" | "vault" | "vaultPlace" | "client" | "metrics" | "readDecisions" | "readStatusFile";
-
-type AmongPools = Pick<PoolDependencies, "turns" | "claimRoom">;
 
 export interface HostExecutorsOptions extends Pick<PoolDependencies, Shared | "clock" | "random" | "log" | "die"> {
   /** Initial configuration. */
@@ -39,8 +36,7 @@ export class HostExecutors {
 
   constructor(options: HostExecutorsOptions) {
     const { config, own, clock, log } = options;
-    const turns = new HandoverTurns(clock);
-    const amongPools = { turns, claimRoom: roomClaims(clock) };
+    const amongPools = amongPoolsOf(clock);
     const main = createInlineExecutor(options, amongPools);
     const threads = createThreadExecutors(options, amongPools);
     const openThread = threads && threads.open.bind(threads);
@@ -52,7 +48,7 @@ export class HostExecutors {
       main,
       threads: own.threads,
       openThread,
-      turns,
+      turns: amongPools.handovers,
       clock,
       log,
     });
@@ -81,7 +77,7 @@ function createInlineExecutor(
     ...options,
     ...capabilities,
     app,
-    ...amongPools,
+    amongPools,
     imageThreadLimit: new ImageThreadLimit(MAX_IMAGE_THREADS),
   });
 }
@@ -111,7 +107,7 @@ function createThreadExecutors(options: HostExecutorsOptions, amongPools: AmongP
     client,
     readDecisions,
     readStatusFile,
-    ...amongPools,
+    amongPools,
     clock,
     log,
     open,

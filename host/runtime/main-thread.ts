@@ -12,10 +12,9 @@ import {
 } from "../../shared/runtime/threads/thread-requests.ts";
 import type { Sending } from "../../shared/wire/transport/message-client.ts";
 import type { PeerClient, PeerMessage, PeerResult } from "../../shared/wire/transport/peer-client.ts";
-import type { Turns } from "../operations/handover-turns.ts";
 import type { HostStatusReading, StatusFileReader } from "../vault/host-status-files.ts";
 import type { MainThreadRequest } from "./executor-messages.ts";
-import type { ClaimRoom } from "../replica/schema/room-claims.ts";
+import type { AmongPools, TurnKind } from "../among-pools/among-pools.ts";
 
 interface StatusReading {
   readonly pools: Set<PoolId>;
@@ -44,21 +43,23 @@ export class MainThread implements PeerClient {
     return { ...read, status: { ...status, pools: status.pools.filter(({ pool }) => pools.includes(pool as PoolId)) } };
   };
 
-  readonly claimRoom: ClaimRoom = (claim) => this.#requests.send({ call: "claim-room", claim });
-
-  readonly turns: Turns = {
-    run: async (idleMs, handover) => {
-      const over = new AbortController();
-      await new Promise<void>((onBegun, reject) => {
-        this.#requests.send({ call: "handover-turn", idleMs }, { signal: over.signal, onBegun }).catch(reject);
-      });
-      try {
-        return await handover();
-      } finally {
-        over.abort();
-      }
-    },
+  readonly amongPools: AmongPools = {
+    handovers: { run: (idleMs, work) => this.#inTurn("handovers", idleMs, work) },
+    trials: { run: (idleMs, work) => this.#inTurn("trials", idleMs, work) },
+    claimRoom: (claim) => this.#requests.send({ call: "claim-room", claim }),
   };
+
+  async #inTurn<T>(kind: TurnKind, idleMs: number, work: () => Promise<T>): Promise<T> {
+    const over = new AbortController();
+    await new Promise<void>((onBegun, reject) => {
+      this.#requests.send({ call: "turn", kind, idleMs }, { signal: over.signal, onBegun }).catch(reject);
+    });
+    try {
+      return await work();
+    } finally {
+      over.abort();
+    }
+  }
 
   #beginReading(host: NodeId): StatusReading {
     const pools = new Set<PoolId>();

@@ -158,7 +158,7 @@ export class OpenedPool {
       configured: () => this.#config,
       decisions,
       probe: dependencies.probe,
-      turns: dependencies.turns,
+      turns: dependencies.amongPools.handovers,
       client,
       clock,
       log: this.#log,

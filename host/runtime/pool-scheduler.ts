@@ -13,7 +13,7 @@ import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
 import { Semaphore } from "../../shared/runtime/semaphore.ts";
-import type { Turns } from "../operations/handover-turns.ts";
+import type { Turns } from "../among-pools/turns.ts";
 import { PoolLifecycle } from "./pool-lifecycle.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { PoolHandlers } from "../control/control-handlers.ts";

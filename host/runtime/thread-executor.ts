@@ -2,7 +2,6 @@
  * Runs pools in a worker thread. This is the main thread's handle. If the thread crashes or has not ticked for very
  * long, its pools are lost. `onEnded` is then called once, after the thread has ended and its files are closed.
  */
-import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
@@ -19,10 +18,7 @@ import { threadUrl } from "../../shared/runtime/threads/thread-url.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import { hangsAllowed } from "../../shared/wire/eligibility.ts";
-import type { PeerClient } from "../../shared/wire/transport/peer-client.ts";
-import type { Turns } from "../operations/handover-turns.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
-import type { StatusFileReader } from "../vault/host-status-files.ts";
 import type {
   FromExecutor,
   ExecutorCall,
@@ -35,16 +31,10 @@ import type { MetricsSnapshot } from "../../shared/runtime/metrics/metrics-snaps
 import { forwarding } from "../control/call-handler.ts";
 import { POOL_MESSAGES } from "../control/control-messages.ts";
 import { logBusyThread } from "../app/calls/busy-thread.ts";
-import type { ClaimRoom } from "../replica/schema/room-claims.ts";
+import { mainThreadAnswers, type MainThreadParts } from "./main-thread-answers.ts";
 
-export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick"> {
+export interface ThreadExecutorOptions extends Omit<ExecutorThreadData, "tick">, MainThreadParts {
   readonly router: Pick<ConnectionRouter, "addRoute" | "removeRoute">;
-  readonly client: PeerClient;
-  /** Gives all executors the newest operator decisions. Returns why they cannot be read, or `null`. */
-  readonly readDecisions: () => Promise<string | null>;
-  readonly readStatusFile: StatusFileReader;
-  readonly turns: Turns;
-  readonly claimRoom: ClaimRoom;
   readonly clock: Clock;
   readonly log: Log;
   /** Called when the thread has crashed. */
@@ -86,33 +76,11 @@ export class ThreadExecutor implements PoolExecutor {
   #isStopping = false;
   readonly #exited: Promise<void>;
 
-  constructor({
-    router,
-    client,
-    readDecisions,
-    readStatusFile,
-    turns,
-    claimRoom,
-    clock,
-    log,
-    onEnded,
-    onOver,
-    ...data
-  }: ThreadExecutorOptions) {
-    this.#options = {
-      ...data,
-      router,
-      client,
-      readDecisions,
-      readStatusFile,
-      turns,
-      claimRoom,
-      clock,
-      log,
-      onEnded,
-      onOver,
-    };
-    this.#config = data.config;
+  constructor(options: ThreadExecutorOptions) {
+    const { own, bootId, vaultPlace, capabilities, config, path, isTerminal, clock } = options;
+    const data = { own, bootId, vaultPlace, capabilities, config, path, isTerminal };
+    this.#options = options;
+    this.#config = config;
     this.#status = { pools: [], atMs: clock.monotonicMs(), vaultTroubledMs: Number.NEGATIVE_INFINITY };
     Atomics.store(this.#tick, 0, BigInt(Math.round(clock.monotonicMs() * MICROS_PER_MS)));
     this.#worker = new Worker(threadUrl("./executor-thread", import.meta.url), {
@@ -123,7 +91,7 @@ export class ThreadExecutor implements PoolExecutor {
       resourceLimits: EXECUTOR_THREAD_HEAP,
     });
     this.#responder = new ThreadResponder({
-      perform: (request, signal, begun) => this.#perform(request, signal, begun),
+      perform: mainThreadAnswers(options),
       post: (response) => this.#post(response),
       otherwise: ({ call }) => ({ code: "HS_INTERNAL", details: { what: call } }),
     });
@@ -244,26 +212,6 @@ export class ThreadExecutor implements PoolExecutor {
         return this.#onError(deserializeError(message.error));
       default:
         return this.#requests.onResponse(message);
-    }
-  }
-
-  async #perform(request: MainThreadRequest, signal: AbortSignal, begun: () => void): Promise<unknown> {
-    const { client, readDecisions, readStatusFile, turns, claimRoom } = this.#options;
-    switch (request.call) {
-      case "read-decisions":
-        // By then the executors have been told of new ones.
-        return await readDecisions();
-      case "read-status-file":
-        return await readStatusFile(request.host, request.pools);
-      case "handover-turn":
-        return await turns.run(request.idleMs, async () => {
-          begun();
-          if (!signal.aborted) await once(signal, "abort");
-        });
-      case "claim-room":
-        return await claimRoom(request.claim);
-      case "send":
-        return await client.send(request.name, { ...request.sending, signal });
     }
   }
 

@@ -1,4 +1,4 @@
-import { longestTurnWaitMs } from "../../host/operations/handover-turns.ts";
+import { longestTurnWaitMs } from "../../host/among-pools/turns.ts";
 import type { Config } from "../../shared/config/settings/config.ts";
 
 /** Turns, uploads, the last batch, the release, responses and workers: docs/install.md, "Under systemd". */

@@ -3,7 +3,7 @@
  * because on two cores all nodes together take twice as long to start. Stops them in order: first the proxies, which
  * finish their requests while the hosts still answer, then the standbys, then the primaries.
  */
-import { longestTurnWaitMs } from "../../../host/operations/handover-turns.ts";
+import { longestTurnWaitMs } from "../../../host/among-pools/turns.ts";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Cancel, Clock } from "../../../shared/clock.ts";

@@ -8,7 +8,7 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { RepeatingTask } from "../../../shared/runtime/repeating-task.ts";
 import { MIN_FREE, type Vault } from "../../../shared/vault/vault.ts";
 import { ENTRY_BYTES } from "../../store/sqlite-store.ts";
-import type { ClaimRoom } from "./room-claims.ts";
+import type { ClaimRoom } from "../../among-pools/room-claims.ts";
 
 export interface EntryRoomOptions {
   readonly id: PoolId;

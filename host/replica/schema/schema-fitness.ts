@@ -3,7 +3,7 @@
  * missing entries must be valid. Without the check, one host after the other would take the pool over and give it back.
  *
  * An entry may suit the definitions, but not the rows. So a schema process tries the entries on a copy of the state. It
- * does that again from time to time, because the rows change.
+ * does that again from time to time, if the rows have changed.
  */
 import { join, dirname } from "node:path";
 import { mkdirSync, rmSync } from "node:fs";
@@ -15,6 +15,7 @@ import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-proce
 import type { Store } from "../../store/store.ts";
 import { withEntryPlace } from "../../store/schema/entry-place.ts";
 import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
+import type { Turns } from "../../among-pools/turns.ts";
 import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaFitnessOptions {
@@ -23,6 +24,8 @@ export interface SchemaFitnessOptions {
   /** `null`: entries are only tried without rows. */
   readonly start: StartSchemaProcess | null;
   readonly room: Pick<EntryRoom, "lack" | "watch" | "hold" | "stop">;
+  /** Default: the host has no other pool. */
+  readonly trials?: Turns;
   readonly clock: Clock;
   /** Called when a trial has ended: `judge` may return something else. */
   readonly onTried: () => void;
@@ -54,13 +57,18 @@ const PUBLISHED_PER_MS = (5 * 1024 * 1024) / 1000;
 /** Maximum length of a text in a report, in characters. */
 const MAX_TEXT = 900;
 
+const lsnOf = ({ head }: Store): number => head?.lsn ?? 0;
 const epochOf = ({ head }: Store): number => head?.fence.epoch ?? 0;
 
 export class SchemaFitness {
   readonly #options: SchemaFitnessOptions;
   #judged: Judged | null = null;
   #untried: string | null = null;
+  /** The trial that waits for its turn. */
+  #waiting: { store: Store; readonly ids: string } | null = null;
   #trial: Trial | null = null;
+  /** The newest commit that a good trial has seen. */
+  #suitedLsn: number | null = null;
   #nextTrialMs = Number.POSITIVE_INFINITY;
   #trialMs: number | null = null;
   /** What was known when the host began to run the entries. */
@@ -83,6 +91,8 @@ export class SchemaFitness {
 
   /** Returns why the host could not open the pool, or `null`. Checks again when the schema of the state has changed. */
   judge(store: Store): string | null {
+    // A restore replaces the store.
+    if (this.#waiting !== null) this.#waiting.store = store;
     return this.#judgeEntries(store) ?? this.#options.room.lack?.message ?? null;
   }
 
@@ -90,7 +100,8 @@ export class SchemaFitness {
     const { schema, start, clock } = this.#options;
     const known = this.#judged;
     const isKnown = known?.applied === String(store.schema) && known.writeVersion === store.head?.writeVersion;
-    if (isKnown && clock.monotonicMs() < this.#nextTrialMs && !this.#isOutdated(known, store)) return known.reason;
+    const isDue = clock.monotonicMs() >= this.#nextTrialMs && lsnOf(store) !== this.#suitedLsn;
+    if (isKnown && !isDue && !this.#isOutdated(known, store)) return known.reason;
     if (!isKnown) this.stop();
     try {
       const missing = store.pendingSchema(schema);
@@ -102,7 +113,7 @@ export class SchemaFitness {
         .join(", ")
         .slice(0, MAX_TEXT / 2);
       if (!isKnown) this.#untried = `it still tries schema entry ${ids} on a copy of its state`;
-      void this.#try(store, start, ids);
+      this.#tryInTurn(store, start, ids);
       return isKnown ? known.reason : this.#remember(store, null);
     } catch (error) {
       return this.#remember(store, this.reasonOf(error));
@@ -153,6 +164,8 @@ export class SchemaFitness {
 
   #endTrial(): void {
     this.#dropTrial("it is not needed any more");
+    this.#waiting = null;
+    this.#suitedLsn = null;
     this.#untried = null;
     this.#trialMs = null;
     this.#before = { untried: null, trialMs: null };
@@ -172,10 +185,25 @@ export class SchemaFitness {
     }
   }
 
+  #tryInTurn(store: Store, start: StartSchemaProcess, ids: string): void {
+    const { trials, clock } = this.#options;
+    this.#nextTrialMs = Number.POSITIVE_INFINITY;
+    if (trials === undefined) return void this.#try(store, start, ids);
+    this.#waiting = { store, ids };
+    // First trials come before repeated ones, because an upgrade waits for them.
+    const idleMs = this.#untried === null ? Number.MAX_SAFE_INTEGER : clock.wallMs() - (store.head?.logTimeMs ?? 0);
+    const trial = async (): Promise<void> => {
+      const waiting = this.#waiting;
+      this.#waiting = null;
+      if (waiting !== null) await this.#try(waiting.store, start, waiting.ids);
+    };
+    // Only a thread that ends gets no turn.
+    trials.run(idleMs, trial).catch(() => undefined);
+  }
+
   async #try(store: Store, start: StartSchemaProcess, ids: string): Promise<void> {
     const { id, schema, clock, onTried } = this.#options;
-    this.#nextTrialMs = Number.POSITIVE_INFINITY;
-    const beganMs = clock.monotonicMs();
+    const [beganMs, lsn] = [clock.monotonicMs(), lsnOf(store)];
     const folder = join(dirname(store.file), "trial");
     const process = start({ file: store.file, pool: id, clock, onProgress: () => undefined });
     const trial = { process, folder };
@@ -204,6 +232,7 @@ export class SchemaFitness {
         ? null
         : `it could not try schema entry ${ids} on a copy of its state: ${reasonOf(failure)}`.slice(0, MAX_TEXT);
     this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
+    this.#suitedLsn = failure === null ? lsn : null;
     const nowMs = clock.monotonicMs();
     this.#trialMs = failure === null ? Math.round(nowMs - beganMs + publishMs) : null;
     const factor = failure === null ? PAUSE_FACTOR : FAILED_PAUSE_FACTOR;

@@ -3,7 +3,7 @@
  * read last.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
+import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
 import { DecisionLog } from "../../../host/node/decision-log.ts";
 import { PoolScheduler } from "../../../host/runtime/pool-scheduler.ts";
 import { Operations } from "../../../host/node/host-operations.ts";
@@ -38,7 +38,7 @@ async function startOn(seen: Vault): Promise<void> {
   executor = new TestExecutor();
   scheduler = new PoolScheduler({
     ...parts,
-    turns: new HandoverTurns(clock),
+    turns: new PoolTurns(HANDOVERS, clock),
     config: configOf(EXAMPLE),
     main: executor,
     threads: 0,

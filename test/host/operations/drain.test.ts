@@ -1,6 +1,6 @@
 /** A primary that must leave its pool: it hands over, or stops serving if there is to be no successor. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
+import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
 import type { Handover } from "../../../host/operations/handover.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import { PoolDrain } from "../../../host/operations/drain.ts";
@@ -26,7 +26,7 @@ let done: string[];
 /** Whether another host could follow. */
 let followed: boolean;
 let serves: boolean;
-let turns: HandoverTurns;
+let turns: PoolTurns;
 let withdrawal: PoolDrain;
 
 beforeEach(() => {
@@ -61,7 +61,7 @@ beforeEach(() => {
       return { slot: 1, stateHash: "", bytes: 0, durationMs: 0 };
     },
   };
-  turns = new HandoverTurns(clock);
+  turns = new PoolTurns(HANDOVERS, clock);
   withdrawal = new PoolDrain({
     self: parseNodeId("host-a"),
     pool,

@@ -1,6 +1,6 @@
 /** A primary without its local copy hands over as soon as another host can serve, and goes on until then. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
+import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
 import { Evacuation } from "../../../host/operations/evacuation.ts";
 import type { CopyFault } from "../../../host/replica/copy-watch.ts";
 import { HotspareError } from "../../../shared/errors.ts";
@@ -22,7 +22,7 @@ const pool: {
 let probe: { isRefused: boolean; reason: string | null };
 let written: (number | undefined)[];
 let clock: HandClock;
-let turns: HandoverTurns;
+let turns: PoolTurns;
 let causes: string[];
 let isFit: boolean;
 let refusal: Error | null;
@@ -34,7 +34,7 @@ beforeEach(() => {
   [causes, isFit, refusal, inMaintenance] = [[], true, null, false];
   Object.assign(pool, { serving: true, copyFault: null, shortage: null, refusal: null });
   [probe, written] = [{ isRefused: false, reason: null }, []];
-  turns = new HandoverTurns(clock);
+  turns = new PoolTurns(HANDOVERS, clock);
   evacuation = new Evacuation({
     inTurn: (work) => turns.run(1, work),
     pool,

@@ -1,7 +1,7 @@
 /** The schema entries of several pools share the room of one vault. */
 import { expect, onTestFinished, test } from "vitest";
 import { EntryRoom } from "../../../host/replica/schema/entry-room.ts";
-import { roomClaims } from "../../../host/replica/schema/room-claims.ts";
+import { roomClaims } from "../../../host/among-pools/room-claims.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import { HandClock } from "./hand-clock.ts";
 

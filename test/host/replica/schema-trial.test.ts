@@ -5,6 +5,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { EntryRoom } from "../../../host/replica/schema/entry-room.ts";
 import { SchemaFitness } from "../../../host/replica/schema/schema-fitness.ts";
 import { SchemaWork } from "../../../host/replica/schema/schema-work.ts";
+import { PoolTurns, TRIALS } from "../../../host/among-pools/turns.ts";
 import type { Done, StartSchemaProcess } from "../../../host/store/schema-process.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { openStore, type SqliteStore } from "../../../host/store/sqlite-store.ts";
@@ -72,6 +73,42 @@ test("a standby is ready only after the first trial of its schema entries, and r
   asked[1]?.resolve(DONE);
   await settled();
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
+});
+
+test("a standby repeats a good trial only when the pool has a new commit", async () => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  const trialsAt = async (lsn: number): Promise<number> => {
+    vi.spyOn(store, "head", "get").mockReturnValue({ writeVersion: 2, lsn, fence: { epoch: 1 } } as never);
+    fitness.judge(store);
+    asked.at(-1)?.resolve(DONE);
+    await settled();
+    await clock.pass(60_000);
+    return asked.length;
+  };
+  expect([await trialsAt(1), await trialsAt(1), await trialsAt(2), await trialsAt(2)]).toEqual([1, 1, 2, 2]);
+});
+
+test("the pools of a host try their entries in turns, and a long trial holds the next one up for 20 s", async () => {
+  const options = { id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined };
+  const trials = new PoolTurns(TRIALS, clock);
+  const pools = Array.from({ length: 5 }, () => new SchemaFitness({ ...options, trials }));
+  for (const fitness of pools) fitness.judge(store);
+  await settled();
+  expect([asked.length, pools[4]?.untried]).toEqual([1, expect.stringContaining("still tries")]);
+  // This pool has got its entries from the journal meanwhile.
+  pools[1]?.stop();
+  asked[0]?.resolve(DONE);
+  await settled();
+  expect(asked).toHaveLength(2);
+  await clock.pass(20_000);
+  expect(asked).toHaveLength(3);
+  for (const at of [1, 2, 3]) {
+    asked[at]?.resolve(DONE);
+    await settled();
+  }
+  expect(asked).toHaveLength(4);
+  // The wait for a turn is no part of the forecast.
+  expect(pools.map(({ trialMs }) => trialMs)).toEqual([0, null, 20_000, 0, 0]);
 });
 
 test.each(["stop", "begins"] as const)("a trial that is cut short by %s leaves no copy of the state", (end) => {

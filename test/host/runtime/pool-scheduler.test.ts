@@ -3,7 +3,7 @@
  * others.
  */
 import { beforeEach, expect, test } from "vitest";
-import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
+import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
 import type { PoolExecutor } from "../../../host/runtime/pool-executor.ts";
 import { PoolScheduler } from "../../../host/runtime/pool-scheduler.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -62,7 +62,7 @@ async function start(ids: readonly string[], withThreads: "threads" | "no thread
     main,
     threads: MAX_THREADS,
     openThread: withThreads === "threads" ? openThread : null,
-    turns: new HandoverTurns(clock),
+    turns: new PoolTurns(HANDOVERS, clock),
     clock,
     log: { ...silentLog, error: (_, text) => void errors.push(text) },
   });

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { HandoverTurns } from "../../../host/operations/handover-turns.ts";
+import { amongPoolsOf } from "../../../host/among-pools/among-pools.ts";
 import { ThreadExecutors } from "../../../host/runtime/thread-executors.ts";
 import type { ThreadExecutorOptions } from "../../../host/runtime/thread-executor.ts";
 import { randomId, type BootId } from "../../../shared/ids.ts";
@@ -41,8 +41,7 @@ function threadExecutors(): Opened {
     client: { send: () => Promise.reject(new Error("nobody is asked")), close: () => undefined },
     readDecisions: () => Promise.resolve(null),
     readStatusFile: () => Promise.resolve(null),
-    claimRoom: () => Promise.resolve(0),
-    turns: new HandoverTurns(new HandClock()),
+    amongPools: amongPoolsOf(new HandClock()),
     clock: new HandClock(),
     log: silentLog,
     die: (error) => died.push(error),

@@ -2,8 +2,8 @@
  * Adds up the room that the pending schema entries of a host's pools need. When the last old host stops, all pools run theirs at once, in
  * the same vault. Each host knows the entries of all pools from its trials, also of those that other hosts will serve.
  */
-import type { Clock } from "../../../shared/clock.ts";
-import type { PoolId } from "../../../shared/ids.ts";
+import type { Clock } from "../../shared/clock.ts";
+import type { PoolId } from "../../shared/ids.ts";
 
 export interface RoomClaim {
   readonly pool: PoolId;

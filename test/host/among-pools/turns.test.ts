@@ -1,12 +1,12 @@
 /** A host hands its pools over a few at a time. */
 import { expect, test } from "vitest";
-import { HandoverTurns, longestTurnWaitMs } from "../../../host/operations/handover-turns.ts";
+import { HANDOVERS, PoolTurns, longestTurnWaitMs } from "../../../host/among-pools/turns.ts";
 import { HandClock } from "../replica/hand-clock.ts";
 
 /** The pools with higher numbers have newer commits. */
 function handOver(count: number) {
   const clock = new HandClock();
-  const turns = new HandoverTurns(clock);
+  const turns = new PoolTurns(HANDOVERS, clock);
   const begun = new Map<number, PromiseWithResolvers<void>>();
   const ended = Array.from({ length: count }, (_, pool) =>
     turns.run(count - pool, () => {

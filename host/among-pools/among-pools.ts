@@ -1,0 +1,16 @@
+/** What all pools of a host share, in whichever thread they run. The main thread keeps it. */
+import type { Clock } from "../../shared/clock.ts";
+import { roomClaims, type ClaimRoom } from "./room-claims.ts";
+import { HANDOVERS, PoolTurns, TRIALS, type Turns } from "./turns.ts";
+
+export type TurnKind = "handovers" | "trials";
+
+export interface AmongPools extends Readonly<Record<TurnKind, Turns>> {
+  readonly claimRoom: ClaimRoom;
+}
+
+export const amongPoolsOf = (clock: Clock): AmongPools => ({
+  handovers: new PoolTurns(HANDOVERS, clock),
+  trials: new PoolTurns(TRIALS, clock),
+  claimRoom: roomClaims(clock),
+});
