@@ -5,11 +5,10 @@
  * megabytes.
  */
 import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
-import type { NewestCheckpoint } from "../core/policy/checkpoint-policy.ts";
+import type { CheckpointLimits, NewestCheckpoint } from "../core/policy/checkpoint-policy.ts";
 import { listCheckpoints } from "../../shared/formats/checkpoint/list-checkpoints.ts";
 import type { Cancel, Clock } from "../../shared/clock.ts";
 import { atNextMoment } from "../../shared/runtime/repeating-task.ts";
-import type { PoolConfig } from "../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
 import type { NodeId, PoolId, Sha256 } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
@@ -31,7 +30,7 @@ export interface PoolCheckpointsOptions {
   readonly vaultPlace: string;
   /** Folder for unfinished images of this pool. */
   readonly temporary: string;
-  readonly limits: () => PoolConfig["checkpoint"];
+  readonly limits: () => CheckpointLimits;
   readonly clock: Clock;
   readonly log: Log;
   /** Ends the host: the checkpoints' folder cannot be synced any more. */

@@ -13,6 +13,7 @@ import type { Vault } from "../../shared/vault/vault.ts";
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { LoadedApp } from "../app/app.ts";
 import type { ImageThreadLimit } from "../checkpoint/image-thread-limit.ts";
+import { spreadLimits } from "../core/policy/checkpoint-policy.ts";
 import { pollIntervalsOf } from "../core/policy/poll-intervals.ts";
 import type { ReloadableSettings } from "../core/replica/state.ts";
 import type { SyncFailureGuard } from "../replica/sync-failure-guard.ts";
@@ -127,7 +128,10 @@ function openCheckpoints(
     vault,
     vaultPlace,
     temporary: folder.imagesFolder,
-    limits: () => poolConfigOf(dependencies, config).checkpoint,
+    limits: () => {
+      const place = dependencies.config().pools.findIndex(({ id }) => id === config.id);
+      return spreadLimits(poolConfigOf(dependencies, config).checkpoint, place);
+    },
     clock,
     log,
     die,

@@ -44,6 +44,16 @@ const RETRY_MS = 5_000;
 /** A new primary serves its clients first. */
 const SETTLE_MS = 5000;
 
+const SPREAD_POOLS = 100;
+/** By this share of the interval the last of so many pools is early. */
+const SPREAD = 1 / 4;
+
+/** Pools that change together, as at an upgrade, would take all their checkpoints at once. @param place of the pool in the configuration */
+export const spreadLimits = (limits: CheckpointLimits, place: number): CheckpointLimits => ({
+  ...limits,
+  intervalMs: Math.round(limits.intervalMs * (1 - (SPREAD * (Math.max(0, place) % SPREAD_POOLS)) / SPREAD_POOLS)),
+});
+
 export interface NewestCheckpoint {
   /** Estimated size of the journal beyond it. */
   readonly journalBytes: number;

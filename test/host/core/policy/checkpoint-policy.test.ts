@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import {
   beginPolicy,
   dueReason,
+  spreadLimits,
   step,
   type CheckpointEvent,
   type CheckpointPolicy,
@@ -122,4 +123,10 @@ test("the checkpoint interval continues from the last checkpoint of another host
   expect([due(after(30_000), 30_000), due(after(30_000), 31_000)]).toEqual([null, "interval"]);
   // The new primary serves its clients first.
   expect([due(after(1e9), 5999), due(after(1e9), 6000)]).toEqual([null, "interval"]);
+});
+
+test("a hundred pools that change together take their checkpoints one after the other, and none later than configured", () => {
+  const intervals = Array.from({ length: 512 }, (_, place) => spreadLimits(LIMITS, place).intervalMs);
+  expect(new Set(intervals.slice(0, 100)).size).toBe(100);
+  expect([intervals[0], Math.max(...intervals), Math.min(...intervals)]).toEqual([60_000, 60_000, 45_150]);
 });
