@@ -5,7 +5,7 @@
  * this host watched. So neither a network cut between the two hosts nor a slow share leads to `down` alone. A vote is
  * not binding and not stored. A wrong one costs at most a needless takeover: the journal decides who owns the pool.
  */
-import { hangProblemOf } from "../../../shared/wire/eligibility.ts";
+import { hangProblemOf, hangsAllowed } from "../../../shared/wire/eligibility.ts";
 import type { RecordId } from "../../../shared/ids.ts";
 import type { FenceRef } from "../../../shared/formats/journal/record.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
@@ -140,13 +140,14 @@ function interpretReply(
   if (probed.type === "failed") return { type: "gone", reason: `it does not answer: ${probed.reason}` };
   if (probed.type === "unclear") return probed;
   const { bootId, mainTickAgeMs, probe, pools } = probed.report;
-  if (mainTickAgeMs >= rules.hangMs) {
+  const entry = pools.find((one) => one.pool === pool.settings.pool);
+  const isOnMainThread = entry !== undefined && (entry.tickAgeMs ?? null) === null;
+  if (mainTickAgeMs >= rules.hangMs * (isOnMainThread ? hangsAllowed(entry) : 1)) {
     return { type: "gone", reason: `its main thread has not ticked for ${Math.round(mainTickAgeMs)} ms` };
   }
   if (probe.ageMs >= rules.storageMs) {
     return { type: "gone", reason: `it could not write to the vault for ${Math.round(probe.ageMs)} ms` };
   }
-  const entry = pools.find((one) => one.pool === pool.settings.pool);
   const hang = entry ? hangProblemOf(entry, rules.hangMs) : null;
   if (hang !== null) return { type: "gone", reason: hang };
   if (!entry || bootId !== activity.ownerBoot?.value) return { type: "unclear", reason: "it was just started" };

@@ -231,6 +231,7 @@ const owner = (entry: Partial<PoolReport> | null, changes: Partial<HostReport> =
   return { type: "report", report: { ...REPORT, bootId: fence.bootId, pools: entry ? [pool] : [], ...changes } };
 };
 const serving = { role: "primary", serving: true } as const;
+const entering = { role: "taking-over", takingOver: true, work: { what: "runs schema entry big", forMs: 9 } } as const;
 const late = { ageMs: 8000, ok: false, latencyMs: 1 };
 
 describe("the vote of a standby after it asked the owner of the fence", () => {
@@ -281,6 +282,24 @@ describe("the vote of a standby after it asked the owner of the fence", () => {
     [
       'is "down" when the main thread of the owner hangs',
       owner(serving, { mainTickAgeMs: 10_000 }),
+      {},
+      "down: host-a: its main thread has not ticked for 10000 ms",
+    ],
+    [
+      'is "unsure" when the main thread of the owner publishes a large schema entry',
+      owner(entering, { mainTickAgeMs: 99_999 }),
+      {},
+      "unsure: host-a: it is taking over",
+    ],
+    [
+      'is "down" when the main thread of the owner hangs for ten times the limit in a schema entry',
+      owner(entering, { mainTickAgeMs: 100_000 }),
+      {},
+      "down: host-a: its main thread has not ticked for 100000 ms",
+    ],
+    [
+      'is "down" when the main thread of the owner hangs beside a thread that runs a schema entry',
+      owner({ ...entering, tickAgeMs: 0 }, { mainTickAgeMs: 10_000 }),
       {},
       "down: host-a: its main thread has not ticked for 10000 ms",
     ],
