@@ -5,6 +5,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { currentConfig } from "../cluster/current-config.ts";
+import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
 import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/odd-copy.ts";
@@ -19,6 +20,7 @@ export function registerConfigDiff(group: Command, context: CommandContext): voi
 }
 
 async function run(written: Config, { config: file, json }: CommandOptions, context: CommandContext): Promise<void> {
+  refuseOtherCluster(written, context.env);
   // A node that cannot write to its file runs with the pools and nodes that commands have added all the same.
   const config = await currentConfig(written, context);
   const nodes = await askCopies(config, context);

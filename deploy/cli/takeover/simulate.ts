@@ -32,6 +32,7 @@ import { forecastLoss, readCluster, type LossForecast } from "./forecast-loss.ts
 import { forecastDoubts } from "./forecast-doubts.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { Spinner } from "../terminal/spinner.ts";
+import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 
 interface SimulateOptions extends CommandOptions, PoolOption {
@@ -50,6 +51,7 @@ export function simulateCommand(command: Command, context: CommandContext): void
 }
 
 async function run(file: Config, options: SimulateOptions, context: CommandContext): Promise<void> {
+  refuseOtherCluster(file, context.env);
   const config = await currentConfig(file, context);
   const killed = readNodes(config, options.kill);
   if (options.host !== undefined) findHost(config, options.host);

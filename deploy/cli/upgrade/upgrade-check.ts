@@ -10,6 +10,7 @@ import { PROTOCOL } from "../../../shared/wire/transport/protocol-range.ts";
 import { INSTALLED, configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { currentConfig } from "../cluster/current-config.ts";
+import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askMembers, membersTrouble } from "../vault-reader/ask-members.ts";
 import { FORMATS } from "./format-table.ts";
@@ -30,6 +31,7 @@ export function registerUpgradeCheck(group: Command, context: CommandContext): v
 }
 
 async function run(file: Config, { json }: CheckOptions, context: CommandContext): Promise<void> {
+  refuseOtherCluster(file, context.env);
   const config = await currentConfig(file, context);
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context);
   const nodes = await nodeVersions(config, sockets, context);

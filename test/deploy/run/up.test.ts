@@ -164,8 +164,8 @@ test("commands in a project that rests do not take the nodes of another project 
   const other = new Up(join(base, "other"), ["--port", String(port)]);
   started.push(other);
   await other.ready();
-  for (const command of ["status", "doctor", "events", "jobs"]) {
-    const { code, out, err } = await hotspare([command, "--config", resting.config]);
+  for (const command of ["status", "doctor", "events", "jobs", "upgrade check", "config diff", "simulate"]) {
+    const { code, out, err } = await hotspare([...command.split(" "), "--config", resting.config]);
     expect(err).toContain(`another cluster listens there, that of ${other.config}`);
     expect([code, out]).toEqual([69, ""]);
   }
