@@ -31,7 +31,7 @@ interface Report extends Partial<Omit<HostReport, "probe" | "pools">> {
   /** Older hosts tell it only in a signed report. */
   readonly probe?: (NonNullable<ProbeBody["vault"]> & { readonly latencyMs?: number }) | undefined;
   readonly pools: readonly (Omit<ProbeBody["pools"][number], "epoch"> &
-    Pick<PoolReport, "work" | "entriesMs" | "fenceRefused">)[];
+    Partial<Pick<PoolReport, "work" | "fence" | "entriesMs" | "fenceRefused">>)[];
 }
 
 export interface HeardHost {

@@ -22,11 +22,16 @@ interface Entering {
   readonly host: string;
   readonly role: string;
   readonly work?: Work | undefined;
+  /** Only a signed report has it. */
+  readonly fence?: { readonly epoch: number } | null;
 }
 
 /** What a host does that takes long before it serves; `null`: none does. */
 export function enteringText(hosts: readonly Entering[]): string | null {
-  for (const { host, role, work } of hosts)
-    if (role === "taking-over" && work !== undefined) return `${host} ${workText(work)}`;
+  // A busy host reports its work for some time after another one has deposed it.
+  const newest = Math.max(0, ...hosts.map(({ fence }) => fence?.epoch ?? 0));
+  for (const { host, role, work, fence } of hosts)
+    if (role === "taking-over" && work !== undefined && (fence?.epoch ?? newest) === newest)
+      return `${host} ${workText(work)}`;
   return null;
 }
