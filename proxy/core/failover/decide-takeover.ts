@@ -206,7 +206,10 @@ function startIncident(
   // So is that of a host to which the last primary had handed the pool over.
   const isOfSuccessor = view.incident?.cause.startsWith("not serving") && view.fenceSinceMs > view.incident.detectedMs;
   const isNew = (isWorse || isOfSuccessor === true) && view.order === null && view.peerOrder === null;
-  if (view.incident !== null && !isNew) return view;
+  if (view.incident !== null && !isNew) {
+    const isOfLaterHost = view.fenceSinceMs > view.incident.detectedMs;
+    return isOfLaterHost ? { ...view, incident: { ...view.incident, laterCause: cause } } : view;
+  }
   const seenAtMs = Math.max(0, Math.round(troubleMs + peers.wallAheadMs));
   const incident: LossIncident = { cause, troubleMs, seenAtMs, detectedMs: nowMs, agreedMs: null, orderedMs: null };
   return { ...view, incident };
@@ -334,7 +337,7 @@ function orderBest(view: PoolView, quorum: Quorum, inputs: FailoverInputs): Fail
     host: best.host,
     bootId: best.report.body.bootId,
     fence: view.fence?.id ?? null,
-    cause: incident?.cause ?? "no primary",
+    cause: incident?.laterCause ?? incident?.cause ?? "no primary",
     votes: quorum.votes,
     phases: incident === null ? {} : phasesBefore(incident, nowMs),
     sentMs: nowMs,

@@ -71,6 +71,8 @@ export interface PeerOrder {
 /** One loss of the primary, from its first sign to the next claim: for the log and the phases. */
 export interface LossIncident {
   readonly cause: string;
+  /** What is wrong with a host that has written a fence since, and has not served. An order against that host names it. */
+  readonly laterCause?: string;
   readonly troubleMs: number;
   /** Wall time of the first sign, for people. */
   readonly seenAtMs: number;

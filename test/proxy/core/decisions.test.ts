@@ -109,6 +109,18 @@ describe("a proxy that an operator has taken offline", () => {
   });
 });
 
+it("an order against a host that could not open the pool names that, and not the loss of the primary before it", () => {
+  const world = new World().atWork().dead(A);
+  const cause = (): string | undefined => [...world.state.pools.values()][0]?.order?.cause;
+  expect([world.take(), cause()]).toEqual([["host-b deposes 1"], "refused"]);
+  for (let at = 0; at < 12_000 && cause() === "refused"; at += 250)
+    world
+      .after(250)
+      .heard(B, report(B, { role: "fenced", fence: fence(B, 2), unfit: "it could not open the pool" }))
+      .heard(C, report(C, { fence: fence(B, 2) }));
+  expect([world.take(), cause()]).toEqual([["host-c deposes 2"], "not serving: fenced"]);
+});
+
 describe("after a handover by the primary", () => {
   const handsOver = (world: World): World => {
     world.nowMs += 10;
