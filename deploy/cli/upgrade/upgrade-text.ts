@@ -92,6 +92,9 @@ const formatTable = (): string =>
   );
 
 function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
+  const isUntried = shown.nodes.some(({ pools }) => pools.some(({ untried }) => untried !== undefined));
+  if (steps.length === 0 && isUntried)
+    return "Hotspare itself is upgraded. New schema entries of the application are not tried yet: keep a host with the old one running";
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
   const hasHosts = steps.some((step) => step.type === "update" && step.kind === "host");

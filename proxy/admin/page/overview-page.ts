@@ -110,6 +110,9 @@ function waitingFor({ events, nowMs }: Past): string | null {
 function calmText({ pools }: Pick<ProxyStatus, "pools">): string {
   if (pools.some(({ jobs }) => (jobs?.failed ?? 0) > 0))
     return "Some jobs have failed: run them again, or delete them.";
+  const entering = pools.find(({ standbys }) => standbys.some(({ entriesMs }) => entriesMs !== undefined));
+  if (entering !== undefined)
+    return `New schema entries wait for a takeover of ${entering.id}: run hotspare doctor before you switch over.`;
   const noted = pools.find(({ program }) => program?.notice !== undefined);
   return noted === undefined ? "Nothing for you to do." : `Read the remark on ${noted.id} below.`;
 }

@@ -91,6 +91,16 @@ describe("upgrade check", () => {
     expect(out).toContain("there is nothing left to do");
   });
 
+  test("does not say that nothing is left to do while a host tries new schema entries", async () => {
+    report = {
+      ...report,
+      pools: report.pools.map((pool) => ({ ...pool, untried: "it still tries schema entry big" })),
+    };
+    const { out } = await run("check");
+    expect(out).toContain("keep a host with the old one running");
+    expect(out).not.toContain("nothing left to do");
+  });
+
   test.each([
     [1, "0.1.0 (first)"],
     [2, "0.1.0 (second)"],

@@ -36,6 +36,15 @@ describe("the status page begins with", () => {
     );
   });
 
+  test("a word on schema entries that have not run in place of that", () => {
+    const status = statusOf(followed());
+    const pools = status.pools.map((pool) => ({
+      ...pool,
+      standbys: pool.standbys.map((standby) => ({ ...standby, entriesMs: 180_000 })),
+    }));
+    expect(pageOf({ ...status, pools })).toContain("New schema entries wait for a takeover of main");
+  });
+
   test("a word on failed jobs in place of that, because they wait for a person", () => {
     const status = statusOf(followed());
     const counts = { later: 0, waiting: 0, running: 0, failed: 14, donePerMinute: 0, waitMs: 0 };
