@@ -44,4 +44,4 @@ function cureOf({ jobs = null }: PoolStatus): string {
 const ALONE = "wait, or stop that one with hotspare jobs --cancel-running <name> if the others are urgent";
 const BUSY = `${CHECK_FIRST}. Then hotspare jobs shows what runs, and for how long. If it hangs, stop it with hotspare jobs --cancel-running <name>`;
 const UNKNOWN =
-  "run a version of the application that has these jobs, and exports its `worker`. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";
+  "run a version of the application that has these jobs, and exports its `worker`. If the name is a typo, correct it, and delete these jobs with hotspare jobs --cancel-waiting <name>. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";
