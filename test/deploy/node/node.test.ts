@@ -1,5 +1,6 @@
 /** `hotspare node`: refusals before a decision, waiting, and repeated commands. The nodes are fakes. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { systemClock } from "../../../shared/system-clock.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { until } from "../../until.ts";
 import { FakeNodes } from "../fake-nodes.ts";
@@ -37,6 +38,17 @@ describe("node offline", () => {
     };
     expect(await node("offline", "host-a")).toMatchObject({ code: 0, out: "host-a is offline" });
     expect(looks).toBeGreaterThanOrEqual(6);
+  });
+
+  test("says that it does not know whether the pool is served, if those hosts stay silent", async () => {
+    nodes.decided = () => {
+      leaves("host-a");
+      for (const host of ["host-b", "host-c"]) nodes.reports.delete(host);
+    };
+    const hurried = { ...systemClock, monotonicMs: () => 5 * systemClock.monotonicMs() };
+    const { code, err } = await nodes.run(["node", "offline", "host-a"], undefined, hurried);
+    expect([code, err]).toEqual([69, expect.stringContaining("It is not known whether pool main is served")]);
+    expect(err).not.toContain("node online");
   });
 
   test("writes nothing the second time, and waits for the same", async () => {
