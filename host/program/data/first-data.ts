@@ -93,16 +93,19 @@ export class FirstData {
       .filter(({ report }) => report !== null && report.folder !== own.folder)
       .filter(({ report }) => report?.content !== "" && report?.content !== own.content)
       .map(({ host }) => host);
+    const isWaiting = silent.length > 0 && clock.monotonicMs() - this.#beganMs < WAIT_MS;
+    const waits = `${NO_DATA_YET}. This host waits until ${listOf(silent)} can say whether it has data`;
     if (own.content !== "") {
       if (different.length > 0)
         return `this host and ${listOf(different)} have different data for the pool, so it begins on none of them. Keep the right data, and move the content of ${data} away on the other hosts`;
-      const isWaiting = silent.length > 0 && clock.monotonicMs() - this.#beganMs < WAIT_MS;
-      return isWaiting ? `${NO_DATA_YET}. This host waits until ${listOf(silent)} can say whether it has data` : null;
+      return isWaiting ? waits : null;
     }
     const nothing = `${NO_DATA_YET}, and ${data} has none`;
     if (different.length > 0) return `${nothing}. It begins on ${different.join(" or ")}`;
     if (!isFirst) return `${nothing}. It begins on a host with the data`;
     if (silent.length === 0) return null;
+    // Hosts that start together hear of each other within seconds. Nobody should follow the advice below meanwhile.
+    if (isWaiting) return waits;
     return `${nothing}. ${listOf(silent)} may have data, and must start first. If the pool shall begin with nothing, create an empty file in ${data}`;
   }
 

@@ -71,6 +71,8 @@ test("a pool begins on the first host if no host has data", async () => {
 
 test("a host with an empty folder does not begin while another one may have data", async () => {
   running.delete(HOSTS[2] as NodeId);
+  expect(await begin(5)).toEqual([]);
+  expect(problemOf("host-a")).toMatch(/This host waits until host-c can say whether it has data$/);
   expect(await begin(60)).toEqual([]);
   expect(problemOf("host-a")).toContain("host-c may have data, and must start first");
   writeFileSync(join(root, "host-a", "data", "begin"), "");
