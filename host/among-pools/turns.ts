@@ -5,8 +5,8 @@
 import type { Cancel, Clock } from "../../shared/clock.ts";
 
 export interface Turns {
-  /** Runs the work in its turn. @param idleMs the age of the pool's newest commit */
-  run<T>(idleMs: number, work: () => Promise<T>): Promise<T>;
+  /** Runs the work in its turn. @param rank lower ones go first, such as the age of the newest commit of the pool */
+  run<T>(rank: number, work: () => Promise<T>): Promise<T>;
 }
 
 /** Runs a handover of one pool in its turn. Its cause may have ended by then. */
@@ -21,7 +21,7 @@ export interface TurnLimits {
 }
 
 interface Waiting {
-  readonly idleMs: number;
+  readonly rank: number;
   readonly dueMs: number;
   readonly begin: () => void;
 }
@@ -48,10 +48,10 @@ export class PoolTurns implements Turns {
     this.#clock = clock;
   }
 
-  async run<T>(idleMs: number, work: () => Promise<T>): Promise<T> {
+  async run<T>(rank: number, work: () => Promise<T>): Promise<T> {
     const { promise: isDue, resolve: begin } = Promise.withResolvers<void>();
-    const at = this.#waiting.findLastIndex((other) => other.idleMs <= idleMs) + 1;
-    this.#waiting.splice(at, 0, { idleMs, dueMs: this.#clock.monotonicMs() + this.#limits.maxWaitMs, begin });
+    const at = this.#waiting.findLastIndex((other) => other.rank <= rank) + 1;
+    this.#waiting.splice(at, 0, { rank, dueMs: this.#clock.monotonicMs() + this.#limits.maxWaitMs, begin });
     // A stop asks for all turns at once, in any order.
     queueMicrotask(() => this.#admit());
     await isDue;

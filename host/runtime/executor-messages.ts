@@ -51,7 +51,7 @@ export type MainThreadRequest =
   | { readonly call: "read-decisions" }
   | { readonly call: "read-status-file"; readonly host: NodeId; readonly pools: readonly PoolId[] }
   /** The main thread says "begun" when it is the pool's turn. The executor cancels the request after its work. */
-  | { readonly call: "turn"; readonly kind: TurnKind; readonly idleMs: number }
+  | { readonly call: "turn"; readonly kind: TurnKind; readonly rank: number }
   | { readonly call: "claim-room"; readonly claim: RoomClaim }
   | { readonly call: "send"; readonly name: PeerMessage; readonly sending: Sending<PeerMessage> };
 

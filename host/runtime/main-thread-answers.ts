@@ -23,7 +23,7 @@ export const mainThreadAnswers =
       case "read-status-file":
         return await readStatusFile(request.host, request.pools);
       case "turn":
-        return await amongPools[request.kind].run(request.idleMs, async () => {
+        return await amongPools[request.kind].run(request.rank, async () => {
           begun();
           if (!signal.aborted) await once(signal, "abort");
         });

@@ -44,15 +44,15 @@ export class MainThread implements PeerClient {
   };
 
   readonly amongPools: AmongPools = {
-    handovers: { run: (idleMs, work) => this.#inTurn("handovers", idleMs, work) },
-    trials: { run: (idleMs, work) => this.#inTurn("trials", idleMs, work) },
+    handovers: { run: (rank, work) => this.#inTurn("handovers", rank, work) },
+    trials: { run: (rank, work) => this.#inTurn("trials", rank, work) },
     claimRoom: (claim) => this.#requests.send({ call: "claim-room", claim }),
   };
 
-  async #inTurn<T>(kind: TurnKind, idleMs: number, work: () => Promise<T>): Promise<T> {
+  async #inTurn<T>(kind: TurnKind, rank: number, work: () => Promise<T>): Promise<T> {
     const over = new AbortController();
     await new Promise<void>((onBegun, reject) => {
-      this.#requests.send({ call: "turn", kind, idleMs }, { signal: over.signal, onBegun }).catch(reject);
+      this.#requests.send({ call: "turn", kind, rank }, { signal: over.signal, onBegun }).catch(reject);
     });
     try {
       return await work();

@@ -186,19 +186,19 @@ export class SchemaFitness {
   }
 
   #tryInTurn(store: Store, start: StartSchemaProcess, ids: string): void {
-    const { trials, clock } = this.#options;
+    const { trials } = this.#options;
     this.#nextTrialMs = Number.POSITIVE_INFINITY;
     if (trials === undefined) return void this.#try(store, start, ids);
     this.#waiting = { store, ids };
-    // First trials come before repeated ones, because an upgrade waits for them.
-    const idleMs = this.#untried === null ? Number.MAX_SAFE_INTEGER : clock.wallMs() - (store.head?.logTimeMs ?? 0);
+    // First trials come before repeated ones, because an upgrade waits for them. Among them the newest record counts.
+    const rank = this.#untried === null ? 1 : -(store.head?.logTimeMs ?? 0);
     const trial = async (): Promise<void> => {
       const waiting = this.#waiting;
       this.#waiting = null;
       if (waiting !== null) await this.#try(waiting.store, start, waiting.ids);
     };
     // Only a thread that ends gets no turn.
-    trials.run(idleMs, trial).catch(() => undefined);
+    trials.run(rank, trial).catch(() => undefined);
   }
 
   async #try(store: Store, start: StartSchemaProcess, ids: string): Promise<void> {
