@@ -1,14 +1,16 @@
 /**
  * 99 idle pools are added to the configuration of a busy cluster. All become served, and no request to the busy pool
  * fails, also if the nodes use TLS among themselves, where each new connection costs far more. The host with most of them then goes
- * offline, and the next one stops.
+ * offline, and the next one stops. Their application is upgraded, too.
  */
 import { spawn } from "node:child_process";
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { Authority } from "../certificates.ts";
 import { until } from "../until.ts";
-import { Nodes } from "./nodes.ts";
+import { Nodes, ON_LOOPBACK } from "./nodes.ts";
+import { processTree } from "./process-tree.ts";
 import { documentIds, Writers } from "./writers.ts";
 
 const SPACE = "load";
@@ -16,9 +18,9 @@ const PROXIES = ["proxy-1", "proxy-2"] as const;
 const IDLE_POOLS = Array.from({ length: 99 }, (_, at) => `idle-${at + 1}`);
 /** Ends with this process, also if that is killed. */
 const SPIN = `while kill -0 ${process.pid}; do :; done`;
-/** On two cores the busy processes leave each node a tenth of one. */
-const STARVED_MS = 400_000;
 const PATIENCE = { everyMs: 500 };
+/** On two cores the busy processes leave each node a tenth of one. */
+const STARVED = { ...PATIENCE, limitMs: 400_000 };
 
 const authority = new Authority("ours");
 const node = authority.issue("node");
@@ -46,19 +48,7 @@ test.each([
     writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: "));
   nodes.startAll();
 
-  /** Waits until all proxies report that this many pools are served, each with two caught-up standbys. */
-  const served = (count: number): Promise<void> =>
-    until(
-      async () => {
-        const seen = await Promise.all(PROXIES.map((proxy) => nodes.status(proxy).catch(() => null)));
-        return seen.every(
-          (status) =>
-            status?.pools.filter(({ state, standbys }) => state === "serving" && standbys.length === 2).length ===
-            count,
-        );
-      },
-      shape.busy === 0 ? PATIENCE : { ...PATIENCE, limitMs: STARVED_MS },
-    );
+  const served = (count: number): Promise<void> => allServed(nodes, count, shape.busy === 0 ? PATIENCE : STARVED);
   await served(1);
   const writers = await startWriters(nodes, SPACE);
 
@@ -87,6 +77,63 @@ test.each([
   await served(1 + IDLE_POOLS.length);
   await emptyFullestHost(nodes, "stop", (host) => nodes.signal(host, "SIGTERM"));
 });
+
+test("the application of 100 pools gets a schema entry: a host tries one at a time, and no request fails", async () => {
+  const app = join(import.meta.dirname, "versioned-app.ts");
+  const lines = IDLE_POOLS.map((id) => `  - { id: ${id}, app: "${app}", routes: [{ host: ${id}.test }] }\n`);
+  const versions = new Map<string, string>();
+  const nodes = await Nodes.make({
+    proxies: PROXIES.length,
+    extra: `${TLS}health: { interval: 1s, timeout: 3s }\npools:\n  - { id: busy, app: "${app}" }\n${lines.join("")}`,
+    placement: { ...ON_LOOPBACK, environment: (id) => ({ HOTSPARE_TEST_APP: versions.get(id) ?? "1" }) },
+    onMembers: true,
+  });
+  onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+  writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: "));
+  nodes.startAll();
+  await allServed(nodes, 100, STARVED);
+  const writers = await startWriters(nodes, SPACE);
+  for (const host of nodes.hosts.keys()) {
+    const begun = performance.now();
+    await nodes.signal(host, "SIGTERM");
+    await allServed(nodes, 100, STARVED, 1);
+    const movedS = (performance.now() - begun) / 1000;
+    versions.set(host, "2");
+    nodes.start(host);
+    const processes: number[] = [];
+    await until(async () => {
+      processes.push(processTree(nodes.pid(host)).length - 1);
+      const { pools, hosts } = await nodes.status();
+      const follows = pools.every(
+        ({ primary, standbys }) => primary === host || standbys.some((one) => one.host === host),
+      );
+      return follows && hosts.every(({ alarms }) => !alarms.some((alarm) => alarm.includes("still tries")));
+    }, STARVED);
+    // One trial has the turn, one more begins every 20 s, and the last one may still be ending.
+    if (versions.size === 1) expect(Math.max(...processes)).toBeLessThanOrEqual(3);
+    await allServed(nodes, 100, STARVED);
+    process.stderr.write(
+      `upgrade of ${host}: pools moved in ${movedS.toFixed(0)} s, ready after ${((performance.now() - begun) / 1000).toFixed(0)} s, up to ${Math.max(...processes)} schema processes; longest pause so far ${Math.round(writers.longestPauseMs)} ms\n`,
+    );
+  }
+  await writers.stop();
+  expect(writers.failures).toEqual([]);
+  expect((await fetch(`${nodes.url()}/seen`)).status).toBe(200);
+  const written = writers.acknowledged.map(({ id }) => id);
+  expect((await documentIds(nodes.url(), SPACE)).toSorted()).toEqual(written.toSorted());
+  expect(nodes.unexpectedEnds).toEqual([]);
+}, 1_200_000);
+
+/** Waits until all proxies report that this many pools are served, each with so many standbys. */
+const allServed = (nodes: Nodes, count: number, patience: typeof PATIENCE, followers = 2): Promise<void> =>
+  until(async () => {
+    const seen = await Promise.all(PROXIES.map((proxy) => nodes.status(proxy).catch(() => null)));
+    return seen.every(
+      (status) =>
+        status?.pools.filter(({ state, standbys }) => state === "serving" && standbys.length === followers).length ===
+        count,
+    );
+  }, patience);
 
 async function startWriters(nodes: Nodes, space: string): Promise<Writers> {
   const answer = await fetch(`${nodes.url()}/spaces/${space}`, {

@@ -112,7 +112,11 @@ export interface Status {
     readonly parked: number;
     readonly standbys: readonly { readonly host: string; readonly slot: number; readonly lagMs: number }[];
   }[];
-  readonly hosts: readonly (ClockStatus & { readonly role: string | null; readonly health: string })[];
+  readonly hosts: readonly (ClockStatus & {
+    readonly role: string | null;
+    readonly health: string;
+    readonly alarms: readonly string[];
+  })[];
   readonly proxies: readonly ClockStatus[];
   readonly members: readonly MemberState[];
   readonly clockDispute: string | null;

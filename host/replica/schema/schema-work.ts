@@ -42,6 +42,8 @@ export interface SchemaStep {
 export const STALLED_MS = 10_000;
 /** The same while a record is published or the state is hashed, which gives no sign before its end. */
 const QUIET_MS = 300_000;
+/** SQLite builds an index over so much in some milliseconds. */
+const SMALL_BYTES = 1024 * 1024;
 /** Maximum length of a text in a report, in characters. */
 const MAX_TEXT = 900;
 
@@ -73,7 +75,7 @@ export class SchemaWork {
       room.stop();
       return null;
     }
-    if (start === null || (this.#process === null && !mayTakeLong(operations, store().head))) return { operations };
+    if (start === null || (this.#process === null && !this.#isLong(operations, 0))) return { operations };
     const ids = idsIn(operations)
       .join(", ")
       .slice(0, MAX_TEXT / 2);
@@ -81,8 +83,15 @@ export class SchemaWork {
     return { operations, begin: () => this.#run(ids) };
   }
 
-  mayTakeLong({ record }: EncodedRecord): boolean {
-    return this.#options.start !== null && mayTakeLong(operationsOf(record), this.#options.store().head);
+  mayTakeLong({ record, bytes }: EncodedRecord): boolean {
+    return this.#options.start !== null && this.#isLong(operationsOf(record), bytes.byteLength);
+  }
+
+  /** A small state counts as one without rows. Otherwise an upgrade of a hundred idle pools would start 300 processes. */
+  #isLong(operations: readonly Operation[], addedBytes: number): boolean {
+    const store = this.#options.store();
+    if (!mayTakeLong(operations, store.head)) return false;
+    return store.imageBytes + addedBytes > SMALL_BYTES || mayTakeLong(operations, null);
   }
 
   /** Applies a record as `Store.apply` does. */

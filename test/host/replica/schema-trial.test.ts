@@ -213,6 +213,15 @@ test("a schema entry counts as under way while its process gives signs of life",
   expect(work.current).toMatchObject({ goesOn: false });
 });
 
+test("a definition needs a process of its own only if the state is not small", () => {
+  const schema = [{ id: "more", sql: "create table more (id integer primary key)" }];
+  const work = new SchemaWork({ id: POOL, schema, store: () => store, start, room, clock });
+  vi.spyOn(store, "head", "get").mockReturnValue({ writeVersion: 2, lsn: 9, fence: { epoch: 1 } } as never);
+  expect(work.next()).not.toHaveProperty("begin");
+  vi.spyOn(store, "imageBytes", "get").mockReturnValue(2 * 1024 * 1024);
+  expect(work.next()).toHaveProperty("begin");
+});
+
 test("a schema entry of several records keeps its name and its start", async () => {
   const work = new SchemaWork({ id: POOL, schema: SCHEMA, store: () => store, start, room, clock });
   const begun = work.next()?.begin?.();
