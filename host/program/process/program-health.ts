@@ -49,6 +49,8 @@ export class ProgramHealth {
   #startedMs: number;
   /** Since it answered last. */
   #starts = 0;
+  /** How many of these the host has ended, because the program listened only on another port. */
+  startsElsewhere = 0;
   #lastLine = "";
   /** Since its start. */
   readonly #error = new LastError();
@@ -177,6 +179,7 @@ export class ProgramHealth {
   /** Returns how long its start took. */
   answered(): number {
     this.#starts = 0;
+    this.startsElsewhere = 0;
     this.#state = "answers";
     this.#found = null;
     this.#failures = null;
@@ -298,5 +301,11 @@ export class ProgramHealth {
   found(problem: string, forMs: number): void {
     if (this.#cause !== problem) this.#options.log.warn({ reason: problem }, "the program cannot work like this");
     this.#found = { problem, untilMs: this.#options.clock.monotonicMs() + forMs };
+  }
+
+  /** The same for a program that runs, so what an earlier process has printed is out of date. */
+  foundInStart(problem: string, forMs: number): void {
+    if (this.#outputMs === null) this.#lastLine = "";
+    this.found(problem, forMs);
   }
 }

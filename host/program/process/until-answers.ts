@@ -16,12 +16,14 @@ export interface AnswerOptions {
 }
 
 const LOOK_MS = 2000;
-/** For the first start. The time doubles with each further one, so a program that starts slowly answers in the end. */
+/** For the first start. The time doubles whenever it was too short, so a program that starts slowly answers in the end. */
 const FIRST_MS = 10_000;
 /** A start may take so many times as long as the longest one that the pool remembers. */
 const SLOWER = 3;
 /** For a program that has served the pool: as long as the three first starts of another one together. */
 const KNOWN_MS = 70_000;
+/** Somebody who has repaired the program would take a longer wait for a fault. */
+const LONG_MS = 75_000;
 /** A program on the wrong port may print for ever. */
 const PROGRESS_MS = 5 * 60_000;
 
@@ -59,10 +61,12 @@ async function findProblem(
     const [longest] = await access.read({ type: "local" }, startsOf).catch(() => []);
     // A program that has served this pool knows $PORT, so its output is probably progress.
     if (longest !== undefined && health.quietMs < FIRST_MS && clock.monotonicMs() - beganMs < PROGRESS_MS) continue;
-    health.found(problem, 2 * LOOK_MS);
     const firstMs = longest === undefined ? FIRST_MS : KNOWN_MS;
-    const patienceMs = Math.max(firstMs * 2 ** (health.starts - 1), SLOWER * (longest?.ms ?? 0));
-    if (clock.monotonicMs() - beganMs >= patienceMs)
-      return longest === undefined ? new Error(problem) : new Overdue(problem);
+    const patienceMs = Math.max(firstMs * 2 ** health.startsElsewhere, SLOWER * (longest?.ms ?? 0));
+    const wait = `. This start has ${Math.ceil(patienceMs / 60_000)} minutes: after a repair, restart the host to save the wait`;
+    health.foundInStart(patienceMs > LONG_MS ? problem + wait : problem, 2 * LOOK_MS);
+    if (clock.monotonicMs() - beganMs < patienceMs) continue;
+    health.startsElsewhere += 1;
+    return longest === undefined ? new Error(problem) : new Overdue(problem);
   }
 }
