@@ -61,7 +61,7 @@ export function withoutVault(status: JudgedView): readonly Finding[] {
   return status.hosts.flatMap(({ id, vault }) => {
     const problem = vault?.problem ?? null;
     if (problem === null) return [];
-    const look = step(`Look at the share or bucket on the machine of ${id}.`, because, "hotspare doctor");
+    const look = step(`Look at how the machine of ${id} reaches the vault.`, because, "hotspare doctor");
     return [warn(`${id} cannot write to the vault.`, `${problem}.`, look)];
   });
 }

@@ -348,7 +348,8 @@ function lagging(pool: string, { host, unfit, alarm, lagMs }: Behind, farMs: num
     ? `has been lagging behind the journal for ${Math.round(lagMs / 1000)} s`
     : "has not caught up with the journal since it started";
   const text = `pool ${pool}: ${host} ${behind}`;
-  return [
-    warning(SUBJECT, text, "check its share and its load: after a takeover clients would wait until it has caught up"),
-  ];
+  const check =
+    "check its connection to the vault and its load: after a takeover clients would wait until it has caught up";
+  const mend = isKnownLag(lagMs) ? check : `wait: the host reads the journal. If that lasts for minutes, ${check}`;
+  return [warning(SUBJECT, text, mend)];
 }

@@ -92,7 +92,7 @@ function ownReport({ host, report }: Responding, { config }: DoctorFacts): reado
     ];
   const text = `${id} writes to the vault in ${latencyMs.toFixed(1)} ms`;
   return latencyMs > SLOW_MS
-    ? [warning(SUBJECT, text, "each commit waits for that: check the share and its network")]
+    ? [warning(SUBJECT, text, "each commit waits for that: check the disks of the vault and the network to them")]
     : [ok(SUBJECT, text)];
 }
 
