@@ -26,7 +26,21 @@ export const nodeRemarks = (node: Remarked): readonly string[] => {
       : configProblem && `its configuration file is not valid: ${configProblem}`,
     ...certificates.map((concern) => concern.reason),
     vault?.problem ?? null,
-    ...hanging,
-    ...alarms,
+    ...foldPools(hanging),
+    ...foldPools(alarms),
   ].filter((remark): remark is string => remark !== null && remark !== "");
 };
+
+/** Up to so many pools each get a line of their own for the same trouble. More would hide everything else. */
+export const FEW_ALIKE = 3;
+
+const OF_POOL = /^[a-z0-9-]+(?=: )/;
+
+/** Says once what many pools report alike, as when they share an application. */
+function foldPools(remarks: readonly string[]): readonly string[] {
+  return [...Map.groupBy(remarks, (remark) => remark.replace(OF_POOL, ""))].flatMap(([text, alike]) => {
+    const pools = alike.flatMap((remark) => OF_POOL.exec(remark)?.[0] ?? []);
+    if (pools.length <= FEW_ALIKE) return alike;
+    return [`${pools.slice(0, FEW_ALIKE).join(", ")} and ${pools.length - FEW_ALIKE} more${text}`];
+  });
+}

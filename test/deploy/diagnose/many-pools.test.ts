@@ -1,0 +1,42 @@
+/** What a hundred pools report alike stands once in `status` and `doctor`. */
+import { expect, test } from "vitest";
+import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
+import { nodeRemarks } from "../../../proxy/status/node-remarks.ts";
+
+const POOLS = ["p", "p-2", "p-3", "p-4", "p-5"];
+
+test("status folds the same remark of many pools, and keeps the others", () => {
+  const alarms = [...POOLS.map((pool) => `${pool}: it still tries`), "a: it hangs", "b: it hangs", "two processes"];
+  expect(nodeRemarks({ alarms })).toEqual([
+    "p, p-2, p-3 and 2 more: it still tries",
+    "a: it hangs",
+    "b: it hangs",
+    "two processes",
+  ]);
+});
+
+test("doctor prints the same finding of many pools once, and names them all", () => {
+  const finding = (pool: string, why: string) =>
+    ({
+      level: "warning",
+      subject: "pools",
+      text: `pool ${pool}: ${why}`,
+      mend: `run it with --pool ${pool}`,
+      stays: false,
+      cause: null,
+    }) as const;
+  const findings = [
+    ...POOLS.map((pool) => finding(pool, "no room")),
+    finding("a", "it hangs"),
+    finding("b", "it hangs"),
+  ];
+  expect(findingsText(findings, false).split(/\n */)).toEqual([
+    "warning  pools: pool p: no room",
+    "fix: run it with --pool p",
+    "the same for pools p-2, p-3, p-4, p-5",
+    "warning  pools: pool a: it hangs",
+    "fix: run it with --pool a",
+    "warning  pools: pool b: it hangs",
+    "fix: run it with --pool b",
+  ]);
+});
