@@ -491,6 +491,16 @@ test("the doctor advises no restart of a host that answers it too late, and prox
 });
 
 test.each([
+  ["answers nobody", { report: null, refusal: { cause: "silent", reason: "no complete response within 2000 ms" } }],
+  ["accepts no connection", { report: report({ mainTickAgeMs: 20_000 }), unreached: "timeout" }],
+] as const)("the doctor advises no restart of a host that runs a schema entry and %s", (_, busy) => {
+  const trouble = "host-b runs schema entry big for 11 s";
+  const pools = status.pools.map((pool) => ({ ...pool, state: "taking-over" as const, trouble }));
+  const found = diagnose(facts({ hosts: [primary, { ...standby, ...busy }], status: { ...status, pools } }));
+  expect(found.find(({ text }) => text.startsWith("host-b accepts"))?.mend).toMatch(/^leave host-b running/);
+});
+
+test.each([
   [250, 250, "write health: { interval: 1s, timeout: 3s }"],
   [1000, 3000, "needs more cores"],
 ])(

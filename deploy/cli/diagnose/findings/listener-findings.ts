@@ -14,6 +14,7 @@ import {
   type Links,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { formatAddress, isLoopback, type Address } from "../../../../shared/net/address.ts";
+import { isWork } from "../../../../shared/wire/work.ts";
 
 const SUBJECT = "listeners";
 
@@ -140,7 +141,11 @@ function refusalFinding(
       // The system still accepts connections for a process that does not run.
       if (unreached === null && LATE.test(reason)) {
         const isUp = status.hosts.some((host) => host.id === id && host.health === "up");
-        return late(id, { at, unit, isUp, health: config.health }, own.has(id) ? machine : null);
+        return late(
+          id,
+          { at, unit, isUp, isEntering: runsEntry(id, status), health: config.health },
+          own.has(id) ? machine : null,
+        );
       }
       return passingError(
         SUBJECT,
@@ -188,8 +193,16 @@ interface LateNode {
   readonly unit: string;
   /** Whether it is a host that proxies still hear. */
   readonly isUp: boolean;
+  readonly isEntering: boolean;
   readonly health: DoctorFacts["config"]["health"];
 }
+
+/** A restart would throw that work away. Proxies replace the host by themselves if it makes no progress. */
+const runsEntry = (host: string, { pools }: DoctorFacts["status"]): boolean =>
+  pools.some(({ trouble: text = null }) => isWork(text) && text.startsWith(`${host} `));
+
+const awaitEntry = (id: string): string =>
+  `leave ${id} running, and run hotspare doctor again in a minute. If it makes no progress, proxies replace it`;
 
 const fewerMoves = ({ intervalMs, timeoutMs }: LateNode["health"]): string =>
   intervalMs >= 1000 && timeoutMs >= 3000
@@ -201,7 +214,7 @@ const fewerMoves = ({ intervalMs, timeoutMs }: LateNode["health"]): string =>
  *
  * @param machine `null`: the node runs on another one.
  */
-function late(id: string, { at, unit, isUp, health }: LateNode, machine: MachineFacts | null): FindingLine {
+function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, machine: MachineFacts | null): FindingLine {
   const found = (what: string, mend: string): FindingLine =>
     passingError(SUBJECT, `${id} accepts connections at ${at} and does not answer: ${what}`, mend, {
       states: [trouble.node(id)],
@@ -217,7 +230,7 @@ function late(id: string, { at, unit, isUp, health }: LateNode, machine: Machine
       `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing. If it is Hotspare itself, and pools keep moving, ${fewerMoves(health)}`,
     );
   }
-  // A restart would throw away the work of a long schema entry.
+  if (isEntering) return found("it runs a schema entry, so it is probably busy", awaitEntry(id));
   if (isUp)
     return found(
       "proxies still hear it, so it is probably busy",
@@ -241,12 +254,17 @@ function hostFindings({ host, report, refusal, unreached }: HostFacts, facts: Do
   if (report?.isStopping === true) return [stopping(id)];
   // Its main thread accepts no connection, so the system's queue fills up.
   if (unreached !== null && report !== null && report.mainTickAgeMs >= facts.config.health.hangMs)
-    return [hung(id, report)];
+    return [runsEntry(id, facts.status) ? entering(id) : hung(id, report)];
   // A host listens there as soon as it has its vault.
   return unreached === null
     ? []
     : [blocked(id, advertise, unreached, { follows: [[trouble.vault, trouble.unwritable(id)]] })];
 }
+
+const entering = (id: string): FindingLine =>
+  passingError(SUBJECT, `${id} accepts no connection, because a schema entry keeps it busy`, awaitEntry(id), {
+    states: [trouble.node(id)],
+  });
 
 const hung = (id: string, { mainTickAgeMs }: NonNullable<HostFacts["report"]>): FindingLine =>
   passingError(
