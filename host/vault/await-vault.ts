@@ -3,6 +3,7 @@ import { sleep, type Clock } from "../../shared/clock.ts";
 import { deadline } from "../../shared/deadline.ts";
 import { reasonOf } from "../../shared/errors.ts";
 import type { Random } from "../../shared/random.ts";
+import { NO_ANSWER } from "../../shared/wire/vault-outage.ts";
 import { checkHostVault, mayAppear, type HostVault, type HostVaultLocation } from "./host-vault.ts";
 
 export interface AwaitVaultOptions extends HostVaultLocation {
@@ -27,7 +28,7 @@ export async function awaitVault(options: AwaitVaultOptions): Promise<HostVault>
   const { open, waits, onWait, clock, random } = options;
   for (;;) {
     const vault = open();
-    const cancel = deadline(clock, PATIENCE_MS, () => onWait("it does not answer"));
+    const cancel = deadline(clock, PATIENCE_MS, () => onWait(NO_ANSWER));
     try {
       await checkHostVault(vault, options, random);
       return vault;

@@ -16,10 +16,14 @@ const MAX_START_MS = 30_000;
 /** Ends the reason of a host that has its vault, and waits some seconds before its first write. */
 export const ONLY_STARTS = "Nothing is to be done";
 
-/** Describes the outage of the first of these hosts; `null`: there is none, or one of them can write. */
+/** The reason of a host whose first look at its vault has not ended. */
+export const NO_ANSWER = "it does not answer";
+
+/** Describes the outage of the first of these hosts that knows its cause; `null`: there is none, or one of them can write. */
 export function vaultOutage(hosts: readonly ProbedHost[], wallMs: number): string | null {
   const outages = hosts.map((host) => outageOf(host, wallMs));
-  return outages.includes(null) ? null : (outages[0] ?? null);
+  if (outages.includes(null)) return null;
+  return outages[hosts.findIndex(({ probe }) => probe.reason !== NO_ANSWER)] ?? outages[0] ?? null;
 }
 
 /** Returns since when and why a host cannot write to the vault, as a remark on that host; `null`: it can. */
