@@ -9,13 +9,12 @@ const decoder = new TextDecoder("utf-8");
 /** @throws {Error} that says at which byte and in which line the text is something else. */
 export function decodeUtf8(bytes: Uint8Array): string {
   if (isUtf8(bytes)) return decoder.decode(bytes);
+  if (GZIP.equals(bytes.subarray(0, GZIP.length)))
+    throw new Error("it looks compressed with gzip: decompress it first");
   const at = firstInvalid(bytes);
   const line = bytes.subarray(0, at).reduce((lines, byte) => (byte === NEWLINE ? lines + 1 : lines), 1);
   const found = `0x${(bytes[at] ?? 0).toString(16).padStart(2, "0")}`;
-  const hint = GZIP.equals(bytes.subarray(0, GZIP.length))
-    ? ". It looks compressed with gzip: decompress it first"
-    : "";
-  throw new Error(`it is not UTF-8: byte ${at + 1}, in line ${line}, is ${found}${hint}`);
+  throw new Error(`it is not UTF-8: byte ${at + 1}, in line ${line}, is ${found}`);
 }
 
 /** Index of the first character that is none. By blocks, because a look at each character takes long. */

@@ -16,5 +16,5 @@ it("the decoder names the first byte that is not UTF-8, wherever it is in a long
 });
 
 it("the decoder says that compressed text looks compressed", () => {
-  expect(() => decodeUtf8(gzipSync('{"n":1}'))).toThrow("is 0x8b. It looks compressed with gzip: decompress it first");
+  expect(() => decodeUtf8(gzipSync('{"n":1}'))).toThrow(/^it looks compressed with gzip: decompress it first$/);
 });
