@@ -196,7 +196,8 @@ groups:
           summary: "Pool {{ $labels.pool }} has had no checkpoint for an hour"
           runbook: docs/monitoring.md#checkpoint-too-old
       - alert: HotspareCheckpointsFail
-        expr: increase(hotspare_checkpoints_total{outcome="failed"}[30m]) > 2
+        # `increase` extrapolates, and makes a little more than 2 of two failures.
+        expr: round(increase(hotspare_checkpoints_total{outcome="failed"}[30m])) > 2
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -262,7 +263,7 @@ groups:
           runbook: docs/monitoring.md#requests-parked
       - alert: HotspareFlapping
         # Each proxy counts the same takeovers. It counts none that a primary began by handing its pool over.
-        expr: max by (cluster, pool) (sum by (cluster, pool, instance) (increase(hotspare_proxy_failover_total[1h]))) > 5
+        expr: round(max by (cluster, pool) (sum by (cluster, pool, instance) (increase(hotspare_proxy_failover_total[1h])))) > 5
         for: 0s
         labels: { severity: warning }
         annotations:
@@ -285,8 +286,8 @@ groups:
           runbook: docs/monitoring.md#messages-refused
       - alert: HotspareWorkersRestart
         expr: >-
-          increase(hotspare_proxy_worker_restarts_total[1h]) > 3
-          or increase(hotspare_app_worker_restarts_total[1h]) > 3
+          round(increase(hotspare_proxy_worker_restarts_total[1h])) > 3
+          or round(increase(hotspare_app_worker_restarts_total[1h])) > 3
         for: 0s
         labels: { severity: warning }
         annotations:

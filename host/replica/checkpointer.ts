@@ -137,7 +137,8 @@ export class Checkpointer {
     if (result.type === "published") this.#step({ type: "published", imageBytes: result.manifest.imageBytes });
     else this.#step({ type: "failed" });
     for (const resolve of this.#running.splice(0)) resolve(result);
-    this.#options.onResult?.(result);
+    // A checkpoint that the end of the term has cancelled is no failure, for the log and for alerts.
+    if (!this.#stopped || result.type !== "failed") this.#options.onResult?.(result);
   }
 
   #taken(imaged: ImageResult, reason: string, beganMs: number): CheckpointResult {

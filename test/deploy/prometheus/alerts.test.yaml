@@ -454,15 +454,15 @@ tests:
               }
             exp_annotations:
               { summary: "Checkpoints of pool main fail", runbook: "docs/monitoring.md#checkpoints-fail" }
-  - name: one that failed was tried again
-    interval: 1m
+  - name: two that failed were tried again, and scrapes do not fall on the ends of the range
+    interval: 70s
     input_series:
       - {
           series: 'hotspare_checkpoints_total{instance="a", job="hotspare-hosts", cluster="shop", pool="main", outcome="failed"}',
-          values: "0 0 1x20",
+          values: "0x15 2x20",
         }
     alert_rule_test:
-      - eval_time: 20m
+      - eval_time: 32m
         alertname: HotspareCheckpointsFail
         exp_alerts: []
   - name: a clock is wrong

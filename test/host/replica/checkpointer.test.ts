@@ -94,12 +94,12 @@ test.each([
 });
 
 test("a deposed host cancels its running checkpoint, and all waiting requests fail", async () => {
-  const { checkpointer, worker } = setUp();
+  const { checkpointer, worker, taken } = setUp();
   const running = checkpointer.request("one");
   await checkpointer.take(sampleHead(4), "one");
   const waiting = checkpointer.request("two");
   await checkpointer.stop();
-  expect(worker.cancelled).toBe(1);
+  expect([worker.cancelled, taken]).toEqual([1, []]);
   expect(await running).toMatchObject({ type: "failed" });
   expect(await waiting).toMatchObject({ type: "failed" });
   expect(await checkpointer.request("three")).toMatchObject({ type: "failed" });
