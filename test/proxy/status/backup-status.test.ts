@@ -4,6 +4,6 @@ import { CURE } from "../../../shared/vault/access-problem.ts";
 
 test("the cure for a backup folder of root is the command in the message, and no look at mounts", () => {
   const problem = `/backup belongs to root${CURE}chown -R 850:850 /backup`;
-  const cure = lateBackupCure({ pool: "main", to: "/backup", ageMs: 0, isLate: true, problem, proof: null });
+  const cure = lateBackupCure({ pool: "main", to: "/backup", ageMs: 0, isLate: true, problem });
   expect(cure).toMatch(/^do what this says/);
 });
