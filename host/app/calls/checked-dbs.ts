@@ -6,6 +6,7 @@ import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { findObjectText } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
+import { NumberTexts } from "../../store/sqlite/number-texts.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { isChangeList } from "./dropped-jobs.ts";
 import { InnerPromises } from "./inner-promises.ts";
@@ -27,6 +28,7 @@ export interface DbUse {
 interface Call {
   readonly given: (...values: never[]) => unknown;
   readonly request: string | null;
+  readonly isWrite: boolean;
   isOver: boolean;
   hasUsedDb: boolean;
   /** Whether a statement of it may have inserted a row. */
@@ -61,12 +63,14 @@ export class CheckedDbs {
   /** The function that runs at present; `null`: none. */
   static present: DbUse | null = null;
   readonly #missing = new MissingValues();
+  readonly #numbers = new NumberTexts();
   readonly #slips: SlipLog;
   readonly #traces = new Map<string, number>();
   /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
   readonly #late = new Set<string>();
   readonly #isOfUser: boolean;
   #objectTexts = 0;
+  #numberTexts = 0;
   #doubtfulIds = 0;
 
   constructor(slips: SlipLog, isOfUser: boolean) {
@@ -82,6 +86,7 @@ export class CheckedDbs {
     const call: Call = {
       given,
       request: use.request,
+      isWrite: use.isWrite,
       isOver: false,
       hasUsedDb: false,
       hasInserted: false,
@@ -151,12 +156,13 @@ export class CheckedDbs {
         requireText(sql, "prepare");
         if (areValues(values) && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.prepare takes no values, and runs nothing. Use db.prepare(sql).run(values)");
-        return this.#statement(sql, db.prepare(sql), call);
+        return this.#statement(sql, db, call);
       });
     return { prepare, exec };
   }
 
-  #statement(sql: string, statement: Statement, call: Call): Statement {
+  #statement(sql: string, db: Db, call: Call): Statement {
+    const statement = db.prepare(sql);
     let isUsed = false;
     call.hasUsedDb = true;
     call.unused += 1;
@@ -167,6 +173,7 @@ export class CheckedDbs {
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
+        if (this.#isOfUser && call.isWrite) this.#lookForNumbers(this.#numbers.find(sql, parameters, db), callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -239,6 +246,12 @@ export class CheckedDbs {
     if (reason === null || this.#objectTexts >= MAX_TRACES) return;
     this.#objectTexts += 1;
     this.#slips.objectText(reason, placeOfCall(traceCall(callee), null));
+  }
+
+  #lookForNumbers(reason: string | null, callee: (...args: never[]) => unknown): void {
+    if (reason === null || this.#numberTexts >= MAX_TRACES) return;
+    this.#numberTexts += 1;
+    this.#slips.numberText(reason, placeOfCall(traceCall(callee), null));
   }
 
   /** Afterwards, because a wrong value is an error of its own. */

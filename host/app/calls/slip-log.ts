@@ -37,6 +37,7 @@ export const PROMISE_SENT = "a response of the application has a promise, which 
 export const ROUTE_SILENT = "a request of the application gets no response";
 export const VALUE_MISSED = "the application misreads a result of the pool";
 export const HELPER_UNAWAITED = "the application takes a promise for its result";
+export const NUMBER_IN_TEXT = "a whole number has become a text that ends with .0";
 export const OBJECT_IN_TEXT = "an object has become a text in a value of an SQL statement";
 export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
@@ -236,6 +237,10 @@ export class SlipLog {
 
   objectText(reason: string, place: string | null): void {
     if (this.#isNew(place, OBJECT_IN_TEXT)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
+  }
+
+  numberText(reason: string, place: string | null): void {
+    if (this.#isNew(place, NUMBER_IN_TEXT)) this.#log.warn({ place, reason }, NUMBER_IN_TEXT);
   }
 
   doubtfulId(place: string | null, request: string | null): void {

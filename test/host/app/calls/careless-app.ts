@@ -874,6 +874,7 @@ export default (async (app, options) => {
     const name: unknown = nextTurn("ann");
     return pool.write(request, (db) => db.prepare(INSERT).run(`by ${String(name)}`));
   });
+  app.post("/number-in-text", (request) => pool.write(request, (db) => db.prepare(INSERT).run(12_345)));
   app.post("/promise-in-sql", (request) => {
     const name: unknown = nextTurn("ann");
     return pool.write(request, (db) => db.prepare(INSERT.replace("?", `'in ${String(name)}'`)).run());

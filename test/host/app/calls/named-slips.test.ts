@@ -37,6 +37,7 @@ it.each([
   ["/tested-result", "also if the row is missing", "if (!row)"],
   ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/promise-in-sql", "[object Promise]", "pool.write"],
+  ["/number-in-text", "column name stores 5 as '5.0'", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {

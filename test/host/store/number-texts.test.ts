@@ -1,0 +1,33 @@
+/** The hint about a number in a text column must agree with what SQLite stores. */
+import { DatabaseSync } from "node:sqlite";
+import { expect, onTestFinished, test } from "vitest";
+import type { Db, Values } from "../../../host/store/sqlite/db.ts";
+import { NumberTexts } from "../../../host/store/sqlite/number-texts.ts";
+
+test.each<readonly [string, Values, boolean]>([
+  ["insert into t (zip) values (?)", [12_345], true],
+  ["insert into t (zip) values (?)", ["12345"], false],
+  ["insert into t (zip) values (?)", [12_345n], false],
+  ["insert into t (zip) values (?)", [1.5], false],
+  ["insert into t (n, zip) values (?, ?)", [7, "x"], false],
+  ['INSERT OR REPLACE INTO "t" ("n", ZIP) VALUES (max(?, ?), ?) returning n', [1, 2, 3], true],
+  ["insert into t (note, n, zip) values ('a, b?', /* ? */ ?, ?)", [1, "x"], false],
+  ["insert into t (note, n, zip) values ('a, b?', /* ? */ ?, ?)", ["1", 2], true],
+  ["insert into t (n, note) values (:n, :where)", [{ n: 1, where: 2 }], true],
+  ["insert into t (zip, n) values (:zip, ?)", [{ ":zip": "x" }, 2], false],
+  ["insert into t (zip) values (cast(? as integer))", [5], false],
+  ["insert into t (zip, n) values (?2, ?1)", [5, "x"], false],
+  ["update t set n = coalesce(?, n), zip = ? where n = ?", [1, 2, 0], true],
+  ["update t set zip = ? where n = ?", ["x", 0], false],
+  ["update t set n = zip = ?", [5], false],
+  ["update t set (zip, n) = (?, ?)", ["x", 5], false],
+  ["select ? as zip", [5], false],
+])("%s with %o", (sql, values, isSpoiled) => {
+  const database = new DatabaseSync(":memory:");
+  onTestFinished(() => database.close());
+  database.exec("create table t (n integer, zip text, note varchar(9)); insert into t (n) values (0)");
+  const db = database as unknown as Db;
+  db.prepare(sql).all(...values);
+  const spoiled = db.prepare("select 1 from t where zip like '%.0' or note like '%.0'").get();
+  expect([new NumberTexts().find(sql, values, db) !== null, spoiled !== undefined]).toEqual([isSpoiled, isSpoiled]);
+});
