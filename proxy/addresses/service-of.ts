@@ -8,7 +8,7 @@ import type { ObservationContent } from "../core/gossip/observation.ts";
 import { READY_MS, type Prospect, type Writer } from "../core/addresses/holder-state.ts";
 import type { HostHealth } from "../core/health/host-health.ts";
 import { isTakingOver } from "../core/failover/decide-takeover.ts";
-import type { PoolView } from "../core/failover/pool-view.ts";
+import { worksElsewhere, type PoolView } from "../core/failover/pool-view.ts";
 import type { PeerProxy } from "../core/failover/peer-opinions.ts";
 import { allPoolsRouted, type ProxyState } from "../core/step.ts";
 import { isShutOut, type ProxyStatus } from "../status/proxy-status.ts";
@@ -105,9 +105,6 @@ function prospectOf(state: ProxyState): Prospect {
   return waiting.some((view) => worksElsewhere(view)) ? "elsewhere" : "standby";
 }
 
-/** A standby may notice the last writes of a dead primary so much later. */
-const NOTICED_MS = 2000;
-
 /** By then a standby has reported the fence of a host that took over and died at once. */
 const REPORTED_MS = 600;
 /** So long a fence says something about the present. */
@@ -147,10 +144,6 @@ function isLostToAll(
     !hasExpired(content) && entryOf(content.pools, pool)?.opinion === "well";
   return heard.length > 0 && !heard.some(serves);
 }
-
-const worksElsewhere = ({ incident, standbyVotes }: PoolView): boolean =>
-  incident !== null &&
-  standbyVotes.some(({ aliveMs }) => aliveMs !== undefined && aliveMs > incident.troubleMs + NOTICED_MS);
 
 function writerOf(health: HostHealth | undefined): Writer | null {
   if (health === undefined) return null;

@@ -3,13 +3,16 @@ import { maintenanceAt } from "../../shared/formats/revisions/decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { isOpening, vaultWaitOf } from "../../shared/wire/eligibility.ts";
 import { quorumOf } from "../core/failover/decide-takeover.ts";
-import { poolReportOf, type PoolView } from "../core/failover/pool-view.ts";
+import { poolReportOf, worksElsewhere, type PoolView } from "../core/failover/pool-view.ts";
 import { judgePrimary } from "../core/failover/primary-opinion.ts";
 import { poolInputs } from "../core/failover/takeover-permission.ts";
 import { peerOpinionsOf, type ProxyState, type Rules } from "../core/step.ts";
 
 export const SERVED_LAST = "served it last";
 export const STILL_OPENED = "hosts are still opening it";
+/** Follows the name of a primary. */
+export const STILL_WORKS =
+  "does not answer here, but a standby sees that it still works, so it may serve the clients of other proxies";
 
 export interface PoolTrouble {
   readonly text: string;
@@ -36,6 +39,9 @@ export function poolTrouble(
     return awaitedHost(view, state, nowMs, rules, { able, kept });
   if (incident === null || (view.state === "serving" && !isAccused)) return null;
   if (kept !== null && view.state === "serving") return { text: `${incident.cause}. ${kept}`, awaits: null };
+  const standbyVotes = view.standbyVotes.filter(({ receivedMs }) => nowMs - receivedMs < rules.settings.voteFreshMs);
+  if (view.state === "waiting" && fence !== null && worksElsewhere({ incident, standbyVotes }))
+    return { text: `${fence.owner} ${STILL_WORKS}`, awaits: null };
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;

@@ -171,6 +171,14 @@ export function claimedFence(report: HostReport, pool: PoolId): FenceMessage | n
   return serving && fence?.owner === report.host && fence.bootId === report.bootId ? fence : null;
 }
 
+/** A standby may notice the last writes of a dead primary so much later. */
+const NOTICED_MS = 2000;
+
+/** Returns whether a standby has seen the primary at work since this proxy lost it. */
+export const worksElsewhere = ({ incident, standbyVotes }: Pick<PoolView, "incident" | "standbyVotes">): boolean =>
+  incident !== null &&
+  standbyVotes.some(({ aliveMs }) => aliveMs !== undefined && aliveMs > incident.troubleMs + NOTICED_MS);
+
 /** Records that a fence exists. */
 export function learnFence(view: PoolView, fence: FenceMessage, nowMs: number): PoolView {
   if (view.fence !== null && fence.epoch <= view.fence.epoch) return view;

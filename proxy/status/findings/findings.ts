@@ -23,7 +23,7 @@ import {
   vaultAway,
   withoutSuccessor,
 } from "./pool-findings.ts";
-import { isServedElsewhere, partlyReached } from "./reach-findings.ts";
+import { isServedElsewhere, partlyReached, unheardPrimaries, worksUnheard } from "./reach-findings.ts";
 import { silentHosts, silentProxies } from "./silent-findings.ts";
 
 /** Proxies may need this long to agree. Until then a host that could take over is about to. */
@@ -42,17 +42,19 @@ export function findings(status: ProxyStatus, around: Around = UNDER_SYSTEMD): r
 /** The one list of findings. */
 export function findingsOf(view: JudgedView, around: Around): readonly Finding[] {
   const { causes, rejections, others } = certificateFindings(view, around);
-  const unrouted = view.pools.filter((pool) => !isServedElsewhere(pool, view));
+  const unrouted = view.pools.filter((pool) => !isServedElsewhere(pool, view) && !worksUnheard(pool));
+  // A machine that is cut off cannot tell which proxies run, and who has an address.
+  const cutOff = unheardPrimaries(view);
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
   const [lost, moving] = [lostFindings(view), takingOver(view).map(withEvents)];
   const rest = [
     ...(moving.length > 0 ? [] : lost),
     ...rejections,
     ...memberFindings(view),
-    ...addressFindings(view, around).map(withEvents),
+    ...(cutOff.length > 0 ? [] : addressFindings(view, around)).map(withEvents),
     ...withoutSuccessor(view, around),
     ...(reach.get("warn") ?? []),
-    ...silentProxies(view, around).map(withEvents),
+    ...(cutOff.length > 0 ? [] : silentProxies(view, around)).map(withEvents),
     ...silentHosts(view, around).map(withEvents),
     ...jobFindings(view, around),
     ...nodeFindings(view),
@@ -69,6 +71,7 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...sealedByCopy(view).map(asOutage),
     ...causes,
     ...(reach.get("bad") ?? []),
+    ...cutOff.map(withEvents).map(asOutage),
     ...unserved({ ...view, pools: unrouted }, around)
       .map(withEvents)
       .map(asOutage),

@@ -2,6 +2,7 @@
 import { passingError, trouble, warning } from "./finding-line.ts";
 import { bad, namesOf, step, warn, type Finding } from "./finding.ts";
 import type { JudgedView } from "./judged-view.ts";
+import { STILL_WORKS } from "../pool-trouble.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
 import { isDataRejected } from "../../../shared/tls/reported-concerns.ts";
 import { hasExpired, MISTRUST, SHUT_OUT } from "../../../shared/wire/eligibility.ts";
@@ -36,6 +37,23 @@ export function partlyReached({ hosts, proxies, addresses, pools: own }: JudgedV
         : passingError("network", `${text}; requests to ${held.ip} fail, because ${held.holder} has it`, cure, links);
     return [{ ...(serves ? bad : warn)(`${text}.`, harm, look), lines: [line] }];
   });
+}
+
+export const worksUnheard = ({ trouble: why }: PoolStatus): boolean => why?.endsWith(STILL_WORKS) === true;
+
+/** The proxies that reach such a primary are silent, too, so only a standby can tell. A restart would hit the one host that serves. */
+export function unheardPrimaries({ pools }: JudgedView): readonly Finding[] {
+  const unheard = pools.filter(worksUnheard);
+  const [first] = unheard;
+  if (first === undefined) return [];
+  const cure =
+    "repair the network between this machine and the others, and restart nothing. hotspare status on the machine of that host shows whether it serves";
+  const lines = unheard.map(({ id, trouble: why }) =>
+    passingError("pools", `pool ${id} is not served here: ${why}`, cure, { follows: [[trouble.network]] }),
+  );
+  const repair = step("Repair the network between this machine and the others.", "Restart nothing.", "hotspare doctor");
+  const detail = `${first.trouble}. Requests that arrive here wait for a while, then they fail with 503.`;
+  return [{ ...bad(`This machine is cut off from the primary of ${namesOf(unheard)}.`, detail, repair), lines }];
 }
 
 /** A network may take long to repair, and proxies move no pool whose primary most of them reach. */

@@ -5,6 +5,8 @@ import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
 import type { Answer, PoolObservation } from "../../../shared/wire/messages.ts";
 import { gossipRules } from "../../../proxy/core/gossip/gossip-state.ts";
 import type { Rules } from "../../../proxy/core/step.ts";
+import { findings } from "../../../proxy/status/findings/findings.ts";
+import { statusOf } from "../admin/status-of.ts";
 import { TUNING } from "../../tuning.ts";
 import { account, content, ORIGINS } from "./accounts.ts";
 import { A, B, bootOf, C, fence, MAIN, primary, report, RULES, SETTINGS, World } from "./world.ts";
@@ -330,6 +332,16 @@ describe("the last proxy of three", () => {
     expect(world.take()).toEqual([]);
     world.votes(C, "unsure");
     expect(world.take()).toEqual(["host-b deposes 1"]);
+  });
+
+  it("says that it is cut off while a standby sees the primary at work, and advises no restart", () => {
+    const world = last().after(5000).votes(B, "alive");
+    const shown = () => findings(statusOf(world, world.nowMs, COUNCIL));
+    expect(shown()[0]?.headline).toBe("This machine is cut off from the primary of main.");
+    expect(JSON.stringify(shown())).not.toMatch(/systemctl|No host serves/);
+    // That standby has fallen silent, too.
+    world.after(SETTINGS.voteFreshMs);
+    expect(shown()[0]?.headline).toBe("No host serves.");
   });
 
   it("does not wait for a standby that does not answer", () => {
