@@ -44,6 +44,7 @@ interface Trial {
   readonly process: SchemaProcess;
   /** Of its copy of the state. */
   readonly folder: string;
+  readonly beganMs: number;
 }
 
 /** The trials take at most this part of the time. */
@@ -51,6 +52,7 @@ const PAUSE_FACTOR = 20;
 /** After a failed trial somebody waits who has corrected the rows, or has made room. */
 const FAILED_PAUSE_FACTOR = 3;
 const MIN_PAUSE_MS = 60_000;
+const STEP_MS = 5000;
 const MAX_TRIAL_MS = 3_600_000;
 /** A trial writes nothing to the vault, so that time is assumed: 5 MiB a second, as to two members over 100 Mbit/s. */
 const PUBLISHED_PER_MS = (5 * 1024 * 1024) / 1000;
@@ -86,7 +88,10 @@ export class SchemaFitness {
 
   /** How long the missing entries took on a copy of the state, plus the time to publish their rows; `null`: none is missing, or none took long. */
   get trialMs(): number | null {
-    return this.#trialMs;
+    if (this.#trial === null || this.#trialMs === null) return this.#trialMs;
+    // With new rows a repeated trial may take far longer than the last one. Each change makes the host report the pool anew.
+    const runsMs = this.#options.clock.monotonicMs() - this.#trial.beganMs;
+    return Math.max(this.#trialMs, Math.floor(runsMs / STEP_MS) * STEP_MS);
   }
 
   /** Returns why the host could not open the pool, or `null`. Checks again when the schema of the state has changed. */
@@ -206,7 +211,7 @@ export class SchemaFitness {
     const [beganMs, lsn] = [clock.monotonicMs(), lsnOf(store)];
     const folder = join(dirname(store.file), "trial");
     const process = start({ file: store.file, pool: id, clock, onProgress: () => undefined });
-    const trial = { process, folder };
+    const trial = { process, folder, beganMs };
     this.#trial = trial;
     const cancel: Cancel = clock.after(MAX_TRIAL_MS, () => process.kill("the trial took longer than an hour"));
     let failure: unknown = null;
