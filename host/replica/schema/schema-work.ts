@@ -42,8 +42,8 @@ export interface SchemaStep {
 export const STALLED_MS = 10_000;
 /** The same while a record is published or the state is hashed, which gives no sign before its end. */
 const QUIET_MS = 300_000;
-/** SQLite builds an index over so much in some milliseconds. */
-const SMALL_BYTES = 1024 * 1024;
+/** An index over so much keeps the thread busy for a small part of `health.hang`. */
+const SMALL_BYTES = 8 * 1024 * 1024;
 /** Maximum length of a text in a report, in characters. */
 const MAX_TEXT = 900;
 

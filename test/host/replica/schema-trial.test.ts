@@ -172,6 +172,10 @@ test("a host whose entries ran for longer than their trial before an interruptio
   await clock.pass(25_000);
   fitness.failed(store, new HotspareError("HS_NOT_PRIMARY", { pool: POOL }));
   expect(fitness.trialMs).toBe(25_000);
+  // The next trial has these rows, and has not ended.
+  fitness.judge(store);
+  await clock.pass(147_000);
+  expect(fitness.trialMs).toBe(145_000);
 });
 
 test("the forecast for entries that write many rows includes the time to publish these", async () => {
@@ -218,7 +222,7 @@ test("a definition needs a process of its own only if the state is not small", (
   const work = new SchemaWork({ id: POOL, schema, store: () => store, start, room, clock });
   vi.spyOn(store, "head", "get").mockReturnValue({ writeVersion: 2, lsn: 9, fence: { epoch: 1 } } as never);
   expect(work.next()).not.toHaveProperty("begin");
-  vi.spyOn(store, "imageBytes", "get").mockReturnValue(2 * 1024 * 1024);
+  vi.spyOn(store, "imageBytes", "get").mockReturnValue(9 * 1024 * 1024);
   expect(work.next()).toHaveProperty("begin");
 });
 
