@@ -37,6 +37,6 @@ export function requireAll<Access extends MemberAccess>(
 const byMember = (one: MemberDisk, other: MemberDisk): number => (one.member < other.member ? -1 : 1);
 
 function silent({ member, problem }: MemberAccess): never {
-  const reason = `${problem ?? "it does not answer"}. A new vault needs all its members. Start it: systemctl start hotspare-member@${member}, or without systemd hotspare member --id ${member}. If it runs, restart it after the repair`;
+  const reason = `${problem ?? "it does not answer"}. A new vault needs all its members. Start it: systemctl start --no-block hotspare-member@${member}, or without systemd hotspare member --id ${member}. If it was started already, hotspare doctor on its machine says what it lacks`;
   throw new HotspareError("HS_VAULT_IO", { action: "use", name: `the member ${member}`, reason });
 }
