@@ -7,6 +7,7 @@ import { force, planTakeover } from "../cluster/forced-takeover.ts";
 import { awaitProgram } from "../takeover/await-program.ts";
 import { moveToNext } from "../takeover/hand-over-pool.ts";
 import { Spinner } from "../terminal/spinner.ts";
+import { failedOpenings, isFailedEverywhere, openingText } from "./pool-opening.ts";
 import type { PoolOrder } from "./pool-operation.ts";
 
 export interface AttachOptions {
@@ -16,6 +17,8 @@ export interface AttachOptions {
   readonly cause: string;
   /** How long to retry; 0: try once. */
   readonly waitMs: number;
+  /** Whether no host had the pool before, so that a failure to open it cannot be an old one. */
+  readonly isNew: boolean;
 }
 
 export interface AttachResult {
@@ -43,6 +46,10 @@ export async function attachPool(operation: PoolOrder, attachment: AttachOptions
         const epoch = poolEntryIn(served.report, pool)?.fence?.epoch ?? 0;
         const { failure } = await awaitProgram(client, pool, { owner: serving, epoch });
         return { snapshot, reason: failure };
+      }
+      if (attachment.isNew && isFailedEverywhere(snapshot, pool)) {
+        const why = failedOpenings(snapshot, pool).map(openingText).join("; ");
+        return { snapshot, reason: `${why}. The pool stays attached: repair that, and hosts open it by themselves` };
       }
       const reason = await (serving === null
         ? order(operation, attachment, snapshot)

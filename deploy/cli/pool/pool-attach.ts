@@ -120,7 +120,7 @@ async function attach(given: Order<AttachOptions>): Promise<Outcome> {
   warnOfFailed(order, snapshot);
   const decided = asks ? await decideOnPool(order, change) : unchanged;
   if (asks && !options.wait) return underWay(pool, decided, `pool ${pool} is attached`);
-  return await untilServed(order, decided, asks ? WAIT_MS : 0);
+  return await untilServed(order, decided, { waitMs: asks ? WAIT_MS : 0, isNew: false });
 }
 
 async function planTransfer(order: PoolOrder<AttachOptions>, from: string): Promise<Plan> {
@@ -143,7 +143,7 @@ async function attachFrom(order: PoolOrder<AttachOptions>, from: string): Promis
   const later = { ...order, snapshot: await client.requireSnapshot() };
   const decided = await decideOnPool(later, attachDecisionOf(later));
   const outcome = options.wait
-    ? await untilServed(later, decided, WAIT_MS)
+    ? await untilServed(later, decided, { waitMs: WAIT_MS, isNew })
     : underWay(pool, decided, `pool ${pool} is attached`);
   // No host had a pool before that is new here.
   if (isNew && options.wait && outcome.trouble === undefined) warnOfFailed(order, await client.snapshot());
@@ -182,9 +182,13 @@ function warnOfFailed({ pool, context }: PoolOrder, snapshot: ClusterSnapshot): 
   for (const failed of failedOpenings(snapshot, pool)) context.warn(failedText(failed, pool));
 }
 
-async function untilServed(order: PoolOrder<AttachOptions>, decided: PoolDecision, waitMs: number): Promise<Outcome> {
+async function untilServed(
+  order: PoolOrder<AttachOptions>,
+  decided: PoolDecision,
+  patience: { readonly waitMs: number; readonly isNew: boolean },
+): Promise<Outcome> {
   const { client, pool, options, context } = order;
-  const attachment = { to: targetOf(order), cause: causeOf(order, "attach"), waitMs };
+  const attachment = { to: targetOf(order), cause: causeOf(order, "attach"), ...patience };
   const { snapshot, reason } = await attachPool(order, attachment);
   if (reason !== null) return inactiveOutcome(pool, decided, reason);
   await warnOfUnheld(client.config, options, context);

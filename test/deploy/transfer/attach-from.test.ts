@@ -96,6 +96,15 @@ describe("a pool of another vault", () => {
     expect(filesBelow(source.directory)).toEqual(before);
   });
 
+  test("stays attached if no host can load its application, and the command says so without a wait", async () => {
+    nodes.decided = () => {
+      const failed = poolReport({ pool: parsePoolId("orders"), role: "offline", alarm: "Cannot find package 'ws'" });
+      for (const [host, { pools }] of nodes.reports) nodes.report(host, {}, { pools: [...pools, failed] });
+    };
+    const { code, err } = await attachFrom(...NEW);
+    expect([code, err]).toEqual([69, expect.stringMatching(/Cannot find package 'ws'\. The pool stays attached/)]);
+  });
+
   test("is attached by its folder, to a named host, with --json and --no-wait", async () => {
     const from = ["--from", source.folder, "--route", "orders.example.org"];
     const shown = await attach(...from, "--to", "host-c", "--json");
