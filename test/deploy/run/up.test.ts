@@ -164,7 +164,15 @@ test("commands in a project that rests do not take the nodes of another project 
   const other = new Up(join(base, "other"), ["--port", String(port)]);
   started.push(other);
   await other.ready();
-  for (const command of ["status", "doctor", "events", "jobs", "upgrade check", "config diff", "simulate"]) {
+  for (const command of [
+    "status",
+    "doctor",
+    "events",
+    "jobs",
+    "upgrade check",
+    "config diff",
+    "simulate --kill host-a",
+  ]) {
     const { code, out, err } = await hotspare([...command.split(" "), "--config", resting.config]);
     expect(err).toContain(`another cluster listens there, that of ${other.config}`);
     expect([code, out]).toEqual([69, ""]);
