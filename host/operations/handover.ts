@@ -7,7 +7,7 @@
 import { sleep, type Clock } from "../../shared/clock.ts";
 import type { HostConfig, ProxyConfig } from "../../shared/config/settings/config.ts";
 import { MAX_PAUSES, predictPauseMs } from "../core/policy/predicted-pause.ts";
-import { HotspareError } from "../../shared/errors.ts";
+import { HotspareError, reasonOf } from "../../shared/errors.ts";
 import type { NodeId } from "../../shared/ids.ts";
 import type { FenceRef } from "../../shared/formats/journal/record.ts";
 import type { Log } from "../../shared/log.ts";
@@ -143,7 +143,7 @@ export class Handover {
     if (successors.length === 0 || (needsRoom && pool.shortage === null)) return false;
     await this.#runAlone(handover, () => this.#handOver(successors, handover)).catch((error: unknown) => {
       if (!force) throw error;
-      this.#options.log.warn({ reason: String(error) }, "the pool was not handed over");
+      this.#options.log.warn({ reason: reasonOf(error) }, "the pool was not handed over");
     });
     return !pool.serving;
   }
