@@ -48,6 +48,7 @@ const MAX_STATEMENTS = 1000;
 const DEFERS = /\basync\b|\.then\(/;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
+const SELECTS = /^\s*select\b/i;
 const UPSERTS = /\bdo\s+update\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
 const FIRST_PARAMETER = /^(?:[\w\s]*\(\s*)?(\w+)/;
@@ -71,6 +72,7 @@ export class CheckedDbs {
   readonly #isOfUser: boolean;
   #objectTexts = 0;
   #numberTexts = 0;
+  #unreadQueries = 0;
   #doubtfulIds = 0;
 
   constructor(slips: SlipLog, isOfUser: boolean) {
@@ -166,7 +168,7 @@ export class CheckedDbs {
     let isUsed = false;
     call.hasUsedDb = true;
     call.unused += 1;
-    const checked = <Result>(run: (...parameters: Values) => Result) => {
+    const checked = <Result>(run: (...parameters: Values) => Result, dropsRows = false) => {
       const callee = (...parameters: Values): Result => {
         if (!isUsed) call.unused -= 1;
         isUsed = true;
@@ -174,6 +176,7 @@ export class CheckedDbs {
         this.#look(sql, parameters, callee);
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
         if (this.#isOfUser && call.isWrite) this.#lookForNumbers(this.#numbers.find(sql, parameters, db), callee);
+        if (dropsRows && this.#isOfUser && call.isWrite) this.#lookForQuery(sql, call, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -183,7 +186,7 @@ export class CheckedDbs {
       get: checked((...parameters) => statement.get(...parameters)),
       all: checked((...parameters) => statement.all(...parameters)),
       iterate: checked((...parameters) => this.#rows(statement.iterate(...parameters), call)),
-      run: checked((...parameters) => this.#watched(statement.run(...parameters), sql, call)),
+      run: checked((...parameters) => this.#watched(statement.run(...parameters), sql, call), true),
       toJSON: refuseStatement,
     };
     return made;
@@ -246,6 +249,12 @@ export class CheckedDbs {
     if (reason === null || this.#objectTexts >= MAX_TRACES) return;
     this.#objectTexts += 1;
     this.#slips.objectText(reason, placeOfCall(traceCall(callee), null));
+  }
+
+  #lookForQuery(sql: string, call: Call, callee: (...args: never[]) => unknown): void {
+    if (!SELECTS.test(sql) || this.#unreadQueries >= MAX_TRACES) return;
+    this.#unreadQueries += 1;
+    this.#slips.unreadRows(placeOfCall(traceCall(callee), null), call.request);
   }
 
   #lookForNumbers(reason: string | null, callee: (...args: never[]) => unknown): void {

@@ -243,6 +243,11 @@ export class SlipLog {
     if (this.#isNew(place, NUMBER_IN_TEXT)) this.#log.warn({ place, reason }, NUMBER_IN_TEXT);
   }
 
+  unreadRows(place: string | null, request: string | null): void {
+    const reason = "run() returns no rows, and its `changes` is that of an earlier statement. Call all() or get()";
+    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
+  }
+
   doubtfulId(place: string | null, request: string | null): void {
     const reason =
       "lastInsertRowid is that of another row if the statement adds none. Write `returning id`, and call get()";
