@@ -361,6 +361,8 @@ describe("the doctor's first advice helps when", () => {
   });
 
   test("an old copy of the vault was put back", async () => {
+    // An earlier test gives the pool of this cluster another id.
+    const pool = String((await nodes.status()).pools[0]?.id);
     const vault = join(nodes.folder, "vault");
     const newest = join(nodes.folder, "newest");
     const stop = (): Promise<unknown> => Promise.all(HOSTS.map((id) => nodes.signal(id, "SIGTERM")));
@@ -381,10 +383,10 @@ describe("the doctor's first advice helps when", () => {
     };
     await until(isAlone, PATIENTLY);
     expect(causes[0]?.mend).toMatch(
-      /^keep both vaults, stop all hosts, add what this vault lacks of pools\/main from the newest one/,
+      new RegExp(`^keep both vaults, stop all hosts, add what this vault lacks of pools/${pool} from the newest one`),
     );
     await stop();
-    cpSync(join(newest, "pools", "main"), join(vault, "pools", "main"), ONLY_NEW);
+    cpSync(join(newest, "pools", pool), join(vault, "pools", pool), ONLY_NEW);
     start();
     await contentAt("host-a");
     expect((await fetch(`${nodes.url()}/spaces/d`)).status).toBe(200);
