@@ -113,7 +113,9 @@ test("restore writes everything but a large file that the vault no longer has, a
   const { lsn } = host.pool;
   // As the cleaner does when the file was deleted long ago.
   const sha256 = hashOf(readFileSync(join(data, "chair.mp4")).subarray(0, PART_BYTES));
-  rmSync(`${pool.cluster.vaultFolder}/pools/main/files/${sha256.slice(0, 2)}`, { recursive: true });
+  // A part of the other file may lie in the same folder.
+  const parts = `${pool.cluster.vaultFolder}/pools/main/files/${sha256.slice(0, 2)}`;
+  for (const name of readdirSync(parts)) if (name.includes(sha256.slice(2))) rmSync(join(parts, name));
 
   const { code, out, err } = await pool.run("restore", "--to", pool.path("before"), "--lsn", String(lsn), "--json");
   expect([code, err]).toEqual([
