@@ -12,6 +12,8 @@ export interface ProgramEnd {
   readonly vault: HotspareError | null;
   /** This host's own disk is full or broken: another start here would fail in the same way. */
   readonly isOfDisk: boolean;
+  /** This host may not change the folder of the program. */
+  readonly isDenied?: boolean;
   /** Requests have waited long for this start already. */
   readonly isOverdue?: boolean;
 }
@@ -32,8 +34,16 @@ export function endByError(error: unknown, data: string): ProgramEnd {
     reason: denied ?? reasonOf(vault ?? error),
     vault,
     isOfDisk: isDiskFailure(error),
+    isDenied: denied !== null,
     isOverdue: error instanceof Overdue,
   };
+}
+
+/** Why the host hands the pool over, for the history. */
+export function causeOf({ vault, isOfDisk, isDenied: isClosed = false }: ProgramEnd): string {
+  if (vault !== null) return `it cannot use the vault: ${vault.message}`;
+  if (isOfDisk) return "its disk is full or broken";
+  return isClosed ? "it may not change the folder of its program" : "its program fails again and again";
 }
 
 export const isOfVault = (error: unknown): error is HotspareError =>

@@ -30,7 +30,7 @@ import { ProgramHealth } from "./process/program-health.ts";
 import { diagnoseProgram } from "./process/diagnose-program.ts";
 import { MisplacedData } from "./process/misplaced-data.ts";
 import { problemOfCommand, usesDeleted, writesTo } from "./process/program-problem.ts";
-import { endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
+import { causeOf, endByError, endByItself, isOfVault, type ProgramEnd } from "./program-end.ts";
 import type { ProgramProcess } from "./process/program-process.ts";
 import { awaited, endsOf, type RunningProgram } from "./running-program.ts";
 import { publishProgram } from "./publish-program.ts";
@@ -240,15 +240,14 @@ export class ProgramRunner implements PrimaryTask {
   }
 
   /** Offers the pool to other hosts. Requests fail only if none is there, and the program has failed again and again. */
-  async #fail({ vault, isOfDisk, isOverdue = false }: ProgramEnd, hasFailedBefore: boolean): Promise<void> {
+  async #fail(end: ProgramEnd, hasFailedBefore: boolean): Promise<void> {
+    const { vault, isOfDisk, isDenied = false, isOverdue = false } = end;
     this.#failures += 1;
     const { starts, failingMs } = this.#health;
     const waiting = this.#awaited;
-    const ofProgram = isOfDisk ? "its disk is full or broken" : "its program fails again and again";
-    const cause = vault === null ? ofProgram : `it cannot use the vault: ${vault.message}`;
-    const next = nextHosts(this.#failures, hasFailedBefore || isOfDisk || isOverdue);
+    const next = nextHosts(this.#failures, hasFailedBefore || isOfDisk || isDenied || isOverdue);
     // Requests wait for the other host.
-    if (next !== null && (await this.giveUp(cause, next))) return;
+    if (next !== null && (await this.giveUp(causeOf(end), next))) return;
     if (starts <= MANY_FAILURES) return;
     // Or until somebody has repaired its code.
     if (vault === null && failingMs < this.#options.parkMs) return;

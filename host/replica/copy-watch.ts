@@ -3,12 +3,12 @@
  * it, or made it read-only, or its disk is full. SQLite does not notice: its open file still answers, but no other
  * connection can be opened, or the next write fails.
  */
-import { accessSync, constants, statfsSync, statSync, utimesSync, type Stats } from "node:fs";
-import { dirname } from "node:path";
+import { accessSync, constants, opendirSync, statfsSync, statSync, utimesSync, type Stats } from "node:fs";
+import { dirname, join } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import { accessProblem, nearest } from "../../shared/vault/access-problem.ts";
-import { UNUSABLE_FOLDER } from "../../shared/wire/program-report.ts";
+import { UNUSABLE_FOLDER, type ProgramReport } from "../../shared/wire/program-report.ts";
 
 export interface CopyFault {
   readonly error: HotspareError;
@@ -32,15 +32,20 @@ const MIN_BYTES = 1024 * 1024;
  * of a full disk from one that it means.
  */
 const RESERVE_BYTES = 32 * 1024 * 1024;
+/** The folder of a server may have a million uploads. */
+const MAX_ENTRIES = 1000;
+/** A longer text would make the report of the host invalid. */
+const MAX_LETTERS = 1000;
 
 export class CopyWatch {
   readonly #clock: Clock;
   readonly #pathNow: () => string;
   #known: { readonly path: string; readonly identity: string } | null = null;
   #lookedMs = Number.NEGATIVE_INFINITY;
-  #trial: { readonly atMs: number; readonly problem: string | null } = {
+  #trial: { readonly atMs: number; readonly problem: string | null; readonly closed: string | null } = {
     atMs: Number.NEGATIVE_INFINITY,
     problem: null,
+    closed: null,
   };
   #fault: CopyFault | null = null;
   /** Whether any look has found something else since `lookSometimes` last said so. */
@@ -96,14 +101,15 @@ export class CopyWatch {
     const nowMs = this.#clock.monotonicMs();
     this.#lookedMs = nowMs;
     const path = this.#pathNow();
-    if (nowMs - this.#trial.atMs >= restMs) this.#trial = { atMs: nowMs, problem: trialProblemOf(dirname(path)) };
+    if (nowMs - this.#trial.atMs >= restMs)
+      this.#trial = { atMs: nowMs, problem: trialProblemOf(dirname(path)), closed: closedFolderIn(this.beside()) };
     const shortage = shortageIn(dirname(path));
     this.#isTight &&= shortage !== null;
     const fault = this.#faultOf(path);
     this.#hasNews ||= fault?.error.message !== this.#fault?.error.message;
     this.#fault = fault;
     this.#shortage = shortage ?? shortageIn(this.beside());
-    this.#obstacle = obstacleIn(this.beside());
+    this.#obstacle = obstacleIn(this.beside(), this.#trial.closed);
     return this.#fault;
   }
 
@@ -125,15 +131,38 @@ export class CopyWatch {
   }
 }
 
+/** A primary goes on in spite of an obstacle, but only until its program ends. */
+export const withObstacle = (program: ProgramReport, obstacle: string | null): ProgramReport =>
+  obstacle === null
+    ? program
+    : { ...program, notice: `this host could not start the program again: ${obstacle}`.slice(0, MAX_LETTERS) };
+
 const unwritable = (folder: string, code: string): string =>
   `this host cannot write to ${folder} any more (${code}). ${accessProblem(folder) ?? "Make the folder writable again"}`;
 
 /** A standby does not touch the folder of a server, so it would learn this only at a takeover. */
-function obstacleIn(folder: string | null): string | null {
-  const code = folder === null ? null : writeProblemOf(nearest(folder));
+function obstacleIn(folder: string | null, closed: string | null): string | null {
+  const code =
+    folder === null ? null : (writeProblemOf(nearest(folder)) ?? (closed === null ? null : writeProblemOf(closed)));
   if (folder === null || code === null) return null;
   const why = code === "EROFS" ? `${READ_ONLY_CURE} ${folder}` : (accessProblem(folder) ?? "Make the folder writable");
   return `${UNUSABLE_FOLDER} ${folder} (${code}). ${why}`;
+}
+
+/** Before it starts the server, a host moves all that the folder has aside. Linux moves only a folder to which it may write. */
+function closedFolderIn(folder: string | null): string | null {
+  if (folder === null) return null;
+  try {
+    using entries = opendirSync(folder);
+    for (let left = MAX_ENTRIES, entry = entries.readSync(); left > 0 && entry !== null; left -= 1) {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory() && writeProblemOf(path) !== null) return path;
+      entry = entries.readSync();
+    }
+  } catch {
+    // The folder itself is missing or closed, which has its own report.
+  }
+  return null;
 }
 
 /** A new process needs a folder in which it can begin. */

@@ -42,7 +42,7 @@ import { checkJournalFormat } from "../vault/journal-format.ts";
 import type { SyncFailureGuard } from "./sync-failure-guard.ts";
 import { JournalReader, type AskForNews } from "../vault/journal-reader.ts";
 import { JournalWatcher } from "../vault/journal-watcher.ts";
-import type { CopyFault } from "./copy-watch.ts";
+import { withObstacle, type CopyFault } from "./copy-watch.ts";
 import { KeyPurge } from "./key-purge.ts";
 import { previousTerm } from "./previous-term.ts";
 import type { LocalState } from "./local-state.ts";
@@ -361,7 +361,7 @@ export class Replica implements PoolAccess {
       ...(unusable !== null && { schemaProblem: unusable }),
       ...(problem !== null && { workerProblem: problem }),
       ...(this.appWrites.haveFailed && !this.serving && { failedWrites: true as const }),
-      ...(program !== null && { program }),
+      ...(program !== null && { program: this.serving ? withObstacle(program, this.#effects.copy.obstacle) : program }),
     };
     const report = this.serving ? { ...known, ...this.#servingReport() } : known;
     if (!this.#isStopping) return report;

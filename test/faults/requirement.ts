@@ -19,6 +19,7 @@ export type Requirement =
   | "xfs_io"
   | "prlimit"
   | "faketime"
+  | "owners"
   | "namespaces";
 
 /** The name in the message about skipped tests. */
@@ -31,8 +32,12 @@ const NAMES: Readonly<Record<Requirement, string>> = {
   xfs_io: "xfs_io",
   prlimit: "prlimit",
   faketime: "libfaketime (Debian package faketime)",
+  owners: "setpriv and the right to drop capabilities",
   namespaces: "unshare and the right to have mounts of its own",
 };
+
+/** Begins a command of root for which owners and modes count. It can still read the clone, wherever that is. */
+export const AS_ANY_USER = ["setpriv", "--bounding-set", "-dac_override,-fowner", "--inh-caps", "-all"] as const;
 
 const MEGABYTE = 1024 * 1024;
 
@@ -81,6 +86,8 @@ function tryOut(requirement: Requirement, folder: string): boolean {
       return runs("prlimit", "--pid", String(process.pid), "--nofile");
     case "faketime":
       return whyNoWallClocks() === null;
+    case "owners":
+      return process.getuid?.() === 0 && runs(...AS_ANY_USER, "true");
     case "namespaces":
       return runs(...OWN_MOUNTS, "mount", "--bind", "/etc/hosts", "/etc/hosts");
   }

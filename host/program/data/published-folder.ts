@@ -300,7 +300,7 @@ export class PublishedFolder {
     // Alone, because other files there may be older than those of the pool.
     const kept = this.isOwn(data) && isChanged ? this.save(data, withDatabases(data, changed)) : null;
     const to = this.isOwn(data) ? this.#aside : freeName(this.#before);
-    if (to === this.#aside) rmSync(to, { recursive: true, force: true });
+    if (to === this.#aside) discard(to);
     mkdirSync(to, { recursive: true });
     for (const name of readdirSync(data)) move(join(data, name), join(to, name));
     return kept ?? to;
@@ -352,6 +352,15 @@ function freeName(folder: string): string {
   for (let number = 2, name = folder; ; number += 1) {
     if (!existsSync(name)) return name;
     name = `${folder}-${number}`;
+  }
+}
+
+/** Somebody may have copied a folder into the data as root. What this host may not delete must not stop a takeover. */
+function discard(folder: string): void {
+  try {
+    rmSync(folder, { recursive: true, force: true });
+  } catch {
+    renameSync(folder, freeName(folder));
   }
 }
 
