@@ -269,7 +269,7 @@ class ProgramAnswers {
       await ready().catch(notReceived);
       const sentMs = this.#options.clock.monotonicMs();
       writer.isSent = true;
-      const beganMs = misplaced.begins(request.raw.headers["content-type"]);
+      const beganMs = misplaced.begins(watched.line, request.raw.headers["content-type"]);
       if (request.own === undefined) health.failedWrites.began(watched);
       const answer = await this.#ask(request, port, keepMs).catch(async (error: unknown): Promise<StoredAnswer> => {
         // What it has written is gone together with the program.
@@ -284,7 +284,7 @@ class ProgramAnswers {
       const hasWritten = await gate.answer(writer, { ...answer, request: watched.line });
       if (answer.status < 400) health.noted(hasWritten);
       health.failedWrites.heard(watched, { status: answer.status, write: hasWritten ? "done" : "none" });
-      if (answer.status < 400 && beganMs !== null) problem = misplaced.find(beganMs, hasWritten);
+      if (answer.status < 400 && beganMs !== null) problem = misplaced.find(watched.line, beganMs, hasWritten);
       if (problem === null) return answer;
     } catch (error) {
       // A record may have its changes, or even its answer.

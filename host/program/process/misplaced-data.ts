@@ -43,6 +43,7 @@ const UPLOAD = /^(?:multipart\/form-data|image\/|audio\/|video\/|application\/(?
 /** Looking for other files reads the working folder, so it happens at most so often. */
 const FILE_LOOK_MS = 1000;
 const MAX_NAMED = 4;
+const MAX_ROUTES = 200;
 
 export class MisplacedData {
   readonly #options: MisplacedOptions;
@@ -56,6 +57,8 @@ export class MisplacedData {
   #lookedMs = Number.NEGATIVE_INFINITY;
   /** When the last upload began that got a look of its own. */
   #uploadMs = Number.NEGATIVE_INFINITY;
+  /** Those whose first request has got a look of its own. */
+  readonly #routes = new Set<string>();
 
   constructor(options: MisplacedOptions) {
     this.#options = options;
@@ -64,14 +67,15 @@ export class MisplacedData {
   /**
    * Call it before the server gets a request that may write. Returns when it begins; `null`: nothing is to be looked for.
    *
+   * @param line its method and path
    * @param type that of its content
    */
-  begins(type = ""): number | null {
+  begins(line: string, type = ""): number | null {
     const marker = join(this.#options.ownFolder, "began");
     // Somebody may upload the first file only after a thousand orders.
     if (UPLOAD.test(type) && this.#fileLooks < Number.POSITIVE_INFINITY)
       this.#fileLooks = Math.min(this.#fileLooks, MAX_LOOKS - 1);
-    if (!this.#seeksDatabase && this.#fileLooks >= MAX_LOOKS) return null;
+    if (!this.#seeksDatabase && this.#fileLooks >= MAX_LOOKS && !this.#isNew(line)) return null;
     try {
       writeFileSync(marker, "");
       const nowMs = statSync(marker).mtimeMs;
@@ -89,12 +93,19 @@ export class MisplacedData {
    *
    * @param hasWritten whether the data folder has changed meanwhile
    */
-  find(beganMs: number, hasWritten: boolean): string | null {
+  find(line: string, beganMs: number, hasWritten: boolean): string | null {
     this.#hasWritten ||= hasWritten;
     const problem = hasWritten || !this.#seeksDatabase ? null : this.#findDatabase(beganMs);
-    if (problem === null && this.#fileLooks < MAX_LOOKS && beganMs - this.#lookedMs >= FILE_LOOK_MS)
-      this.#findFile(beganMs);
-    return problem;
+    if (problem !== null) return problem;
+    const isNew = this.#isNew(line);
+    if (isNew) this.#routes.add(routeOf(line));
+    if (isNew || (this.#fileLooks < MAX_LOOKS && beganMs - this.#lookedMs >= FILE_LOOK_MS)) this.#findFile(beganMs);
+    return null;
+  }
+
+  /** A route that people seldom use must not depend on the looks that the busy ones leave. */
+  #isNew(line: string): boolean {
+    return this.#named.size < MAX_NAMED && this.#routes.size < MAX_ROUTES && !this.#routes.has(routeOf(line));
   }
 
   get #seeksDatabase(): boolean {
@@ -159,6 +170,14 @@ export class MisplacedData {
     return undefined;
   }
 }
+
+/** A part of a path that has a digit is usually an id. */
+const routeOf = (line: string): string =>
+  line
+    .replace(/\?.*/s, "")
+    .split("/", 4)
+    .map((part) => (/\d/.test(part) ? "" : part.slice(0, 40)))
+    .join("/");
 
 /** `0`: there is no such file. */
 const timeOf = (file: string): number => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;

@@ -12,6 +12,8 @@ import { isDatabase, isOfKernel } from "../../../host/program/process/program-pr
 const open = (file: string): string => `const db = new (require("node:sqlite").DatabaseSync)(${JSON.stringify(file)});`;
 const WRITE = `db.exec("create table if not exists t (a); insert into t values (1)");`;
 
+const LINE = "POST /items";
+
 let root: string;
 let data: string;
 let server: ChildProcess | null = null;
@@ -45,10 +47,10 @@ async function start(before: string, onRequest: string): Promise<(hasDatabase?: 
       ownFolder,
       health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
     });
-    const beganMs = misplaced.begins();
+    const beganMs = misplaced.begins(LINE);
     child.stdin.write("request\n");
     await once(child.stdout, "data");
-    return beganMs === null ? null : misplaced.find(beganMs, false);
+    return beganMs === null ? null : misplaced.find(LINE, beganMs, false);
   };
 }
 
@@ -113,40 +115,48 @@ test("another database of a server that has one in its data folder fails no requ
   expect(await ask(true)).toBeNull();
 });
 
-test("sessions beside the code do not hide uploads, and each folder is named once", async () => {
+async function besideIdleServer(): Promise<MisplacedData> {
   await start("", "");
   writeFileSync(join(root, "cluster/data/host-a/lock.db"), "");
-  const misplaced = new MisplacedData({
+  return new MisplacedData({
     program: { pid: server?.pid ?? 0 },
     folder: { path: data, hasDatabase: true },
     ownFolder: join(root, "cluster/data/host-a"),
     health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
   });
-  const beganMs = misplaced.begins() ?? 0;
+}
+
+test("sessions beside the code do not hide uploads, and each folder is named once", async () => {
+  const misplaced = await besideIdleServer();
+  const beganMs = misplaced.begins(LINE) ?? 0;
   for (const [turn, file] of ["sessions/anna", "sessions/bob", "uploads/2026/cat.png"].entries()) {
     mkdirSync(join(root, file, ".."), { recursive: true });
     writeFileSync(join(root, file), "");
     const atMs = beganMs + (turn + 1) * 2000;
     utimesSync(join(root, file), new Date(atMs + 100), new Date(atMs + 100));
-    misplaced.find(atMs, true);
+    misplaced.find(LINE, atMs, true);
   }
   expect(noticed).toEqual([expect.stringContaining("sessions/anna"), expect.stringMatching(/cat\.png and \S+anna,/)]);
 });
 
 test("an upload beside the code is named although another write has just been looked at", async () => {
-  await start("", "");
-  writeFileSync(join(root, "cluster/data/host-a/lock.db"), "");
-  const misplaced = new MisplacedData({
-    program: { pid: server?.pid ?? 0 },
-    folder: { path: data, hasDatabase: true },
-    ownFolder: join(root, "cluster/data/host-a"),
-    health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
-  });
-  misplaced.find(misplaced.begins("application/json") ?? 0, true);
-  const beganMs = misplaced.begins("multipart/form-data; boundary=x") ?? 0;
+  const misplaced = await besideIdleServer();
+  misplaced.find(LINE, misplaced.begins(LINE, "application/json") ?? 0, true);
+  const beganMs = misplaced.begins(LINE, "multipart/form-data; boundary=x") ?? 0;
   writeFileSync(join(root, "cat.png"), "");
-  misplaced.find(beganMs, true);
+  misplaced.find(LINE, beganMs, true);
   expect(noticed).toEqual([expect.stringContaining("cat.png")]);
+});
+
+test("the first request of a route is looked at, although other routes have used up all looks", async () => {
+  const misplaced = await besideIdleServer();
+  const firstMs = misplaced.begins(LINE) ?? 0;
+  for (let id = 0; id < 300; id += 1) misplaced.find(`PUT /items/${id}`, firstMs + id * 2000, true);
+  expect(misplaced.begins("PUT /items/300")).toBeNull();
+  const beganMs = misplaced.begins("POST /settings") ?? Number.NaN;
+  writeFileSync(join(root, "state.json"), "");
+  misplaced.find("POST /settings", beganMs, true);
+  expect(noticed).toEqual([expect.stringContaining("state.json")]);
 });
 
 test.each([
