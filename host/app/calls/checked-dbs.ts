@@ -150,6 +150,7 @@ export class CheckedDbs {
         db.exec(sql);
         call.hasInserted = true;
         if (this.#isOfUser) this.#lookForObjects(sql, [], exec);
+        if (this.#isOfUser) this.#lookForQuery("exec", sql, call, exec);
         // Scripts are often long, and seldom have a place for a value.
         if (/[?:@$]/.test(sql)) this.#look(sql, [], exec);
       });
@@ -176,7 +177,7 @@ export class CheckedDbs {
         this.#look(sql, parameters, callee);
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
         if (this.#isOfUser && call.isWrite) this.#lookForNumbers(this.#numbers.find(sql, parameters, db), callee);
-        if (dropsRows && this.#isOfUser && call.isWrite) this.#lookForQuery(sql, call, callee);
+        if (dropsRows && this.#isOfUser && call.isWrite) this.#lookForQuery("run", sql, call, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -251,10 +252,10 @@ export class CheckedDbs {
     this.#slips.objectText(reason, placeOfCall(traceCall(callee), null));
   }
 
-  #lookForQuery(sql: string, call: Call, callee: (...args: never[]) => unknown): void {
+  #lookForQuery(method: "run" | "exec", sql: string, call: Call, callee: (...args: never[]) => unknown): void {
     if (!SELECTS.test(sql) || this.#unreadQueries >= MAX_TRACES) return;
     this.#unreadQueries += 1;
-    this.#slips.unreadRows(placeOfCall(traceCall(callee), null), call.request);
+    this.#slips.unreadRows(method, placeOfCall(traceCall(callee), null), call.request);
   }
 
   #lookForNumbers(reason: string | null, callee: (...args: never[]) => unknown): void {

@@ -243,8 +243,11 @@ export class SlipLog {
     if (this.#isNew(place, NUMBER_IN_TEXT)) this.#log.warn({ place, reason }, NUMBER_IN_TEXT);
   }
 
-  unreadRows(place: string | null, request: string | null): void {
-    const reason = "run() returns no rows, and its `changes` is that of an earlier statement. Call all() or get()";
+  unreadRows(method: "run" | "exec", place: string | null, request: string | null): void {
+    const reason =
+      method === "run"
+        ? "run() returns no rows, and its `changes` is that of an earlier statement. Call all() or get()"
+        : "db.exec returns no rows. Call db.prepare(sql).all()";
     if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 

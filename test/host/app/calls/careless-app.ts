@@ -875,6 +875,7 @@ export default (async (app, options) => {
     return pool.write(request, (db) => db.prepare(INSERT).run(`by ${String(name)}`));
   });
   app.post("/number-in-text", (request) => pool.write(request, (db) => db.prepare(INSERT).run(12_345)));
+  app.post("/select-by-exec", (request) => pool.read(request, (db) => ({ rows: db.exec("select name from t") })));
   app.post("/select-by-run", (request) => pool.write(request, (db) => db.prepare("select name from t").run()));
   app.post("/promise-in-sql", (request) => {
     const name: unknown = nextTurn("ann");

@@ -38,6 +38,7 @@ it.each([
   ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/promise-in-sql", "[object Promise]", "pool.write"],
   ["/number-in-text", "column name stores 5 as '5.0'", "pool.write"],
+  ["/select-by-exec", "db.exec returns no rows", "pool.read"],
   ["/select-by-run", "run() returns no rows", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
