@@ -61,7 +61,7 @@ export interface LogSummary {
   readonly isUnfit?: true;
   /** The node that a proxy has found down, or has heard again. */
   readonly verdict?: string;
-  /** Proxies also report it of a planned handover. */
+  /** Nodes also report it while hosts are restarted on purpose. */
   readonly isOfHandover?: true;
   /** A trouble that is none if its end follows at once. */
   readonly mayPass?: true;
@@ -213,6 +213,10 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
             // A standby that starts with a part of an import has the rest a moment later.
             ...(text(fields["reason"]).includes(IMPORT_MARK) && { mayPass: true }),
           },
+    "the pool was not handed over": (fields) => ({
+      ...trouble(`${text(fields["node"])}: the pool was not handed over${because(fields)}`),
+      isOfHandover: true,
+    }),
     "fit to take over again": (fields) => ({
       ...news(`${text(fields["node"])} is fit to take over again`),
       lasting: { of: unfitOf(fields), over: true },

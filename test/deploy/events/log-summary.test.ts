@@ -345,3 +345,12 @@ test("the token of a job with a key is not shown as its attempt", () => {
   };
   expect(summarizeLine(JSON.stringify(fields), "host-a")?.text).toBe("job mail (mail ann) failed: x");
 });
+
+test("a failed handover is marked, because up leaves it out while it restarts the hosts", () => {
+  const failed = line({ level: 40, msg: "the pool was not handed over", reason: "host-a: socket hang up" });
+  expect(summarizeLine(failed, "host-b")).toMatchObject({
+    kind: "trouble",
+    text: "host-b: the pool was not handed over: host-a: socket hang up",
+    isOfHandover: true,
+  });
+});
