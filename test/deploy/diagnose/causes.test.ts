@@ -516,3 +516,9 @@ test.each([
     expect(diagnose(overloaded).find(({ text }) => text.includes("is overloaded"))?.mend).toContain(cure);
   },
 );
+
+test("the cure for an application that does not load names the machine", () => {
+  const hosts = hostsWith({ alarm: "HS_APP_INVALID: Cannot find package 'ws'" });
+  const found = diagnose(facts({ hosts })).find(({ text }) => text.includes("host-b has stopped"));
+  expect(found?.mend).toMatch(/^on the machine of host-b, correct the application or install/);
+});

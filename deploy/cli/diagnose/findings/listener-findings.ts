@@ -202,7 +202,7 @@ const runsEntry = (host: string, { pools }: DoctorFacts["status"]): boolean =>
   pools.some(({ trouble: text = null }) => isWork(text) && text.startsWith(`${host} `));
 
 const awaitEntry = (id: string): string =>
-  `leave ${id} running, and run hotspare doctor again in a minute. If it makes no progress, proxies replace it`;
+  `leave ${id} running, and run hotspare doctor again in a minute. If it makes no progress, proxies replace it, unless a maintenance is on`;
 
 const fewerMoves = ({ intervalMs, timeoutMs }: LateNode["health"]): string =>
   intervalMs >= 1000 && timeoutMs >= 3000

@@ -233,6 +233,8 @@ function alarmCure(
     return `do on the machine of ${host} what the message says; the host then goes on by itself`;
   if (alarm.startsWith("HS_RECORD_MISSING") && primary !== null)
     return `do not stop ${primary}, which has every write. Run hotspare checkpoint --pool ${pool} now`;
+  if (alarm.startsWith("HS_APP_INVALID"))
+    return `on the machine of ${host}, correct the application or install what it lacks, as the message says. The host loads it again within a minute`;
   if (alarm.startsWith("HS_VAULT_FORMAT"))
     return `install the newest program on the machine of ${host}, and restart that host`;
   if (alarm.includes(UNREADABLE))
