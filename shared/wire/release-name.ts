@@ -14,5 +14,8 @@ export function releaseName(version: string, isSecond: boolean | null): string {
 export const releaseOf = ({ version, formats }: Pick<HostReport, "version" | "formats">): string =>
   releaseName(version, formats !== undefined && formats.records.max > 1);
 
+/** Such a node does not start with a configuration key that a later version has added. */
+export const lacksNewKeys = (version: string | null): boolean => version?.startsWith("0.1.0") === true;
+
 /** Such a proxy replaces a host that runs a long schema entry after `takeover.timeout`, and such a primary hands over before their trial. */
 export const ignoresEntries = (version: string | null): boolean => version === "0.1.0";

@@ -1,4 +1,5 @@
 /** What nodes report to be wrong with themselves, without what a finding on their pools or on the vault says already. Pure. */
+import { lacksNewKeys } from "../../../shared/wire/release-name.ts";
 import { mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
 import { DENIED_FILES, LOST_FILES, OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
@@ -77,11 +78,15 @@ export function differentConfigurations({ hosts, proxies }: JudgedView): readonl
   return [warn("The nodes run with different configurations.", detail, compare)];
 }
 
+const KEY_TOO_NEW = "take that key out of the file on each machine until no node has 0.1.0, which knows no newer keys";
+
 /** For alarms and threads that hang, the doctor reads the report of the host itself. */
-function nodeLines({ id, configProblem, protocol, quarantined }: HostStatus | ProxyNodeStatus): readonly FindingLine[] {
+function nodeLines(node: HostStatus | ProxyNodeStatus): readonly FindingLine[] {
+  const { id, version, configProblem, protocol, quarantined } = node;
+  const mayBeNewKey = lacksNewKeys(version) && configProblem?.includes("unknown key") === true;
   const [invalid, correct] = isOfSecret(configProblem)
     ? [`${id}: ${configProblem}`, "correct that file, its owner or its mode"]
-    : [`the configuration file of ${id} is not valid: ${configProblem}`, "correct it"];
+    : [`the configuration file of ${id} is not valid: ${configProblem}`, mayBeNewKey ? KEY_TOO_NEW : "correct it"];
   const distrusts = `${id} distrusts its clock: ${quarantined}`;
   const links = { follows: [[trouble.clock(id), trouble.clocks]] };
   return [

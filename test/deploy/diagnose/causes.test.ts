@@ -522,3 +522,26 @@ test("the cure for an application that does not load names the machine", () => {
   const found = diagnose(facts({ hosts })).find(({ text }) => text.includes("host-b has stopped"));
   expect(found?.mend).toMatch(/^on the machine of host-b, correct the application or install/);
 });
+
+describe("beside nodes of 0.1.0, which do not start with a newer key", () => {
+  const mendOf = (text: string, version: string, configProblem: string | null = null): string | undefined => {
+    const hosts = status.hosts.map((host) => ({ ...host, version: "0.3.0" }));
+    const mixed = { ...status, hosts, proxies: status.proxies.map((proxy) => ({ ...proxy, version, configProblem })) };
+    const found = diagnose(facts({ config: { ...facts().config, notify: [] }, status: mixed }));
+    return found.find((finding) => finding.text.includes(text))?.mend;
+  };
+
+  test.each([
+    ["0.1.0", /^wait until no node has 0\.1\.0.* Only then add notify/],
+    ["0.3.0", /^add notify/],
+  ])("the advice to add notify fits a node with version %s", (version, mend) => {
+    expect(mendOf("nobody would be told", version)).toMatch(mend);
+  });
+
+  test.each([
+    ["0.1.0", /^take that key out of the file on each machine/],
+    ["0.3.0", /^correct it/],
+  ])("the cure for an unknown key fits a node with version %s", (version, mend) => {
+    expect(mendOf("is not valid", version, "hotspare.yaml:25: notify: found an unknown key")).toMatch(mend);
+  });
+});

@@ -4,6 +4,7 @@ import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { startObstacles } from "../../../../shared/live-config/start-obstacles.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import { vaultWaitOf } from "../../../../shared/wire/eligibility.ts";
+import { lacksNewKeys } from "../../../../shared/wire/release-name.ts";
 import { hasOtherPools } from "../../cluster/cluster-status.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
@@ -156,10 +157,12 @@ function copies(facts: DoctorFacts): readonly FindingLine[] {
   return [lastingError(SUBJECT, `${text}; ${odd.reason}`, odd.mend, links)];
 }
 
-function told({ config: { notify, heartbeat, copyOf, file } }: DoctorFacts): readonly FindingLine[] {
+function told({ config: { notify, heartbeat, copyOf, file }, status }: DoctorFacts): readonly FindingLine[] {
   if (notify.length > 0 || heartbeat !== null || copyOf !== null) return [];
   const text = "nobody would be told if something needed a person";
-  return [warning(SUBJECT, text, `add notify to ${file}; see docs/notifications.md`)];
+  const hasOld = [...status.hosts, ...status.proxies].some(({ version }) => lacksNewKeys(version));
+  const before = hasOld ? "wait until no node has 0.1.0, which does not start with this key. Only then " : "";
+  return [warning(SUBJECT, text, `${before}add notify to ${file}; see docs/notifications.md`)];
 }
 
 /** Commands use `tls.control` of the file at once, and nodes only from their next start on. */
