@@ -97,16 +97,20 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
     return "Hotspare itself is upgraded. New schema entries of the application are not tried yet: keep a host with the old one running";
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
+  const hasUpdates = steps.some((step) => step.type === "update");
   const hasHosts = steps.some((step) => step.type === "update" && step.kind === "host");
   return [
     "one after the other, each when the previous one is healthy again:",
     ...lines,
     ...(hasHosts ? [SHARED_FILES] : []),
+    ...(hasUpdates && shown.hasUnits === true ? [NEW_UNITS] : []),
   ].join("\n");
 }
 
 /** A host loads the files of its threads only when it needs them. */
 const SHARED_FILES = "stop a host before you replace its files, also if you replace them for a proxy";
+const NEW_UNITS =
+  "on each machine also copy the units from deploy/systemd/ of the new program to /etc/systemd/system/, and run systemctl daemon-reload";
 
 function stepText(step: UpgradeStep, { nodes, inMaintenance = false, hasUnits = false }: UpgradeShown): string {
   const command = (verb: string, kind: string, id: string): string =>

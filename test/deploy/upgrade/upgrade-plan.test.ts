@@ -273,6 +273,6 @@ test("the step for a host of an installed cluster uses its unit", () => {
   const nodes = [primary("host-a"), host("host-b", {}, OLD)];
   const shown = { own: OWN, nodes, members: [], plan: plan(...nodes), hasUnits: true };
   expect(upgradeText(shown, { colours: false })).toMatch(
-    /systemctl stop hotspare-host@host-b.*systemctl start hotspare-host@host-b/,
+    /systemctl stop hotspare-host@host-b.*systemctl start hotspare-host@host-b.*copy the units/s,
   );
 });
