@@ -16,7 +16,7 @@ import type { Answer, Request } from "../../shared/wire/messages.ts";
 import { entryOf } from "../../shared/wire/pool-entry.ts";
 import type { FenceMessage, PoolReport } from "../../shared/wire/reports.ts";
 import { workText } from "../../shared/wire/work.ts";
-import { hasFailedOn, lacksRoom, type Candidate } from "../core/policy/rank-successors.ts";
+import { BEFORE_ENTRIES, hasFailedOn, lacksRoom, type Candidate } from "../core/policy/rank-successors.ts";
 import type { NextHosts } from "../program/process/program-failures.ts";
 import type { SuccessorFinder } from "./successor-finder.ts";
 import type { RoleHooks } from "../hooks/role-hooks.ts";
@@ -67,6 +67,8 @@ export const HOOKS_MS = 30_000;
 const HOOKS_AT_STOP_MS = 10_000;
 /** A host that has lost its data folder ends itself after a handover, but not before the answer has left it. */
 const ANSWER_MS = 1000;
+/** Just after schema entries, standbys have so long to apply them. The pool is served meanwhile. */
+const ENTRIES_MS = 3000;
 /** The proxies find the successor by themselves a little later. */
 const NOTIFY_TIMEOUT_MS = 500;
 
@@ -177,9 +179,17 @@ export class Handover {
   // --- Candidates
 
   async #rank(doubtsVault: boolean, named: string | null = null): Promise<readonly Candidate[]> {
-    const { successors, pool } = this.#options;
-    const replies = await successors.ask(doubtsVault);
-    return successors.rank(replies, pool.id, { named, headSlot: pool.state.applied?.slot });
+    const { successors, pool, clock } = this.#options;
+    const { signal } = this.#abort;
+    for (const untilMs = clock.monotonicMs() + ENTRIES_MS; ;) {
+      const replies = await successors.ask(doubtsVault);
+      const known = { named, headSlot: pool.state.applied?.slot, entriesSlot: pool.entriesSlot };
+      const ranked = successors.rank(replies, pool.id, known);
+      const asked = ranked.filter(({ host }) => named === null || host === named);
+      const isOpen = asked.some(({ unfit }) => unfit === BEFORE_ENTRIES) && asked.every(({ unfit }) => unfit !== null);
+      if (!isOpen || signal.aborted || clock.monotonicMs() >= untilMs) return ranked;
+      await sleep(clock, LOOK_MS, signal).catch(() => undefined);
+    }
   }
 
   /** Returns the requested host, or all eligible ones, best first. */

@@ -53,7 +53,7 @@ export class SuccessorFinder {
   rank(
     replies: readonly RankedHost[],
     pool: PoolId,
-    known: Pick<SuccessorRules, "named" | "headSlot"> = {},
+    known: Pick<SuccessorRules, "named" | "headSlot" | "entriesSlot"> = {},
   ): readonly Candidate[] {
     return rankSuccessors(replies, { ...this.#options.rules(pool), pool, ...known });
   }

@@ -88,6 +88,8 @@ export class ReplicaEffects {
   #vaultProblem: string | null = null;
   /** Id of the fence that may be put, however often. */
   #allowed: string | null = null;
+  /** The last record in which this host has run schema entries. */
+  entriesSlot = 0;
 
   constructor(options: ReplicaEffectsOptions) {
     this.#options = options;
@@ -339,6 +341,7 @@ export class ReplicaEffects {
         const step = this.#schemaWork.next();
         if (step === null) return;
         await this.#options.committer.run(step.operations, { commits, after, begin: step.begin ?? null });
+        this.entriesSlot = this.#options.committer.head?.slot ?? 0;
       }
     } finally {
       this.#schemaWork.end();

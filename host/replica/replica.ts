@@ -460,6 +460,11 @@ export class Replica implements PoolAccess {
     return this.#effects.copy.fault;
   }
 
+  /** A host that has not applied this record cannot know yet whether its application suits the pool. */
+  get entriesSlot(): number {
+    return this.#effects.entriesSlot;
+  }
+
   /** Why another host should serve before a disk of this one is full; `null`: there is room. */
   get shortage(): string | null {
     return this.#effects.copy.shortage;

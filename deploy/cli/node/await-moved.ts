@@ -6,6 +6,7 @@ import { awaitTakeover } from "../cluster/ask-primary.ts";
 import {
   enteringIn,
   findServing,
+  poolEntryAt,
   poolEntryIn,
   rolesText,
   type ClusterClient,
@@ -25,7 +26,9 @@ export async function awaitMoved(
   host: string,
   before: ClusterSnapshot,
 ): Promise<HotspareError | null> {
-  for (const { id: pool } of client.config.pools.filter(({ id }) => findServing(before, id)?.host.id === host)) {
+  const wasOwn = (pool: PoolId): boolean =>
+    findServing(before, pool)?.host.id === host || poolEntryAt(before, host, pool)?.role === "taking-over";
+  for (const { id: pool } of client.config.pools.filter(({ id }) => wasOwn(id))) {
     const failure = await failureOf(client, pool, before);
     if (failure === null) continue;
     if (typeof failure !== "string") {

@@ -32,6 +32,8 @@ export interface SuccessorRules extends EligibilityRules, HomeRules {
   readonly maxLagMs: number;
   /** The primary's last record. A host that has it need not catch up, however long ago it listed the journal. */
   readonly headSlot?: number | undefined;
+  /** The primary's last record with schema entries. Before that one, a host with the former application still calls itself fit. */
+  readonly entriesSlot?: number | undefined;
   /** The host that an operator has asked for. It counts also if the trial of its schema entries was cut short. */
   readonly named?: string | null | undefined;
   /** Returns why an operator took the host offline; `null` if it is online. */
@@ -42,6 +44,8 @@ export interface Candidate extends HostEligibility {
   readonly host: NodeId;
   readonly report: HostReport | null;
 }
+
+export const BEFORE_ENTRIES = "it is catching up: it has not applied the newest schema entries yet";
 
 /** Whether the pool's program failed again and again on the host, and has not worked there since. */
 export const hasFailedOn = ({ report }: Pick<Candidate, "report">, pool: string): boolean =>
@@ -67,7 +71,8 @@ function judge(replies: RankedHost, rules: SuccessorRules): Candidate {
     (host === rules.named && mayRunUntried(entry?.untried ?? "") ? null : entry?.untried) ??
     missingProgram(entry ?? null) ??
     vaultProblemOf(report, rules.storageFreshMs) ??
-    (entry !== undefined && entry.slot === rules.headSlot ? null : lagReason(entry?.lagMs ?? 0, rules));
+    (entry !== undefined && entry.slot === rules.headSlot ? null : lagReason(entry?.lagMs ?? 0, rules)) ??
+    ((entry?.slot ?? 0) < (rules.entriesSlot ?? 0) ? BEFORE_ENTRIES : null);
   return { host, report, unfit, slot: entry?.slot ?? null, lagMs: entry?.lagMs ?? null };
 }
 

@@ -217,6 +217,18 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^start one host with the application from before that entry/,
   ],
   [
+    "the only host with the new application is offline",
+    {
+      hosts: [primary, standby].map((host) => ({
+        ...host,
+        report: report({}, { unfit: "it has the schema entry b, which this application does not know" }),
+      })),
+      decisions: { ...facts().decisions, offline: [{ node: "host-a", by: "ann", atMs: 0, reason: "", last: false }] },
+    },
+    /which this application does not know/,
+    /^if host-a has the newer application, run hotspare node online host-a/,
+  ],
+  [
     "a new schema entry needs newer records on all hosts, so that none serves and could finish the upgrade",
     { hosts: [primary, standby].map((host) => ({ ...host, report: report({}, { unfit: tooEarly }) })) },
     /Give the entry records: 2/,

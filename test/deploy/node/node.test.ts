@@ -81,6 +81,15 @@ describe("node offline", () => {
     expect(nodes.decisions.offline).toMatchObject([{ node: "host-a", last: true }]);
   });
 
+  test("refuses a host that runs a schema entry, which the others may not know", async () => {
+    const work = { what: "runs schema entry orders", forMs: 4000 };
+    nodes.follow("host-a");
+    nodes.follow("host-b", { role: "taking-over", takingOver: true, work });
+    const shown = await node("offline", "host-b");
+    expect([shown.code, shown.err]).toEqual([69, expect.stringContaining("host-b runs schema entry orders for 4 s")]);
+    expect(nodes.toldOf("decide")).toEqual([]);
+  });
+
   test("takes a standby out without a successor while another host serves", async () => {
     await nodes.kill("host-c");
     nodes.decided = () => leaves("host-b");

@@ -1,4 +1,6 @@
 /** Handovers: the choice of the successor, refusals, and failures of the participants. */
+import { join } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Handover, type HandoverOptions } from "../../../host/operations/handover.ts";
 import { SuccessorFinder, type SuccessorFinderOptions } from "../../../host/operations/successor-finder.ts";
@@ -12,7 +14,7 @@ import type { Request } from "../../../shared/wire/messages.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
 import { until } from "../../until.ts";
 import { STANDBY } from "../control/control-report.ts";
-import { add, Cluster, POOL } from "../replica/cluster.ts";
+import { add, Cluster, POOL, SCHEMA } from "../replica/cluster.ts";
 
 const [A, B, C] = ["host-a", "host-b", "host-c"].map(parseNodeId) as [NodeId, NodeId, NodeId];
 const ADDRESS = { host: "127.0.0.1", port: 1 };
@@ -308,5 +310,42 @@ describe("a handover", () => {
     await handover().run(asking(C));
     expect((await Promise.all(writes)).map((error) => (error as { code: string }).code)).toEqual(["HS_NOT_PRIMARY"]);
     expect((await pools.get(C)!.write(add("one"))).value).toBe(String(Number(value) + 1));
+  });
+});
+
+describe("just after schema entries", () => {
+  const NEWER = [...SCHEMA, { id: "later", sql: "create table later (id integer primary key) strict" }];
+
+  afterEach(() => Promise.all([B, C].map((id) => pools.get(id)!.stop())));
+
+  /** host-b runs the entry. Afterwards the others still report what they knew before it. */
+  async function runEntryAtB(newer: readonly NodeId[]): Promise<Handover> {
+    for (const id of newer) {
+      await pools.get(id)!.stop();
+      pools.set(id, await cluster.follow(join(cluster.folder, `new-${id}`), id, NEWER));
+    }
+    await caughtUp();
+    const before = [A, C].map(
+      (id) => [id, { pools: [{ ...report(id).pools[0]!, role: "standby" as const }] }] as const,
+    );
+    await handover().run(asking(B));
+    words = new Map(before);
+    const finder = successors(() => RULES, B);
+    return handover({ self: B, pool: pools.get(B)!, successors: finder });
+  }
+
+  it("the primary keeps the pool, although hosts with the former application still call themselves fit", async () => {
+    const fromB = await runEntryAtB([B]);
+    expect(await fromB.stepDown("it is taken offline", { force: false })).toBe(false);
+    await expect(fromB.run(asking(A))).rejects.toThrow(/host-a: .*has not applied the newest schema entries/);
+    expect(pools.get(B)!.serving).toBe(true);
+  });
+
+  it("the primary waits for a host that has the entries", async () => {
+    const fromB = await runEntryAtB([B, C]);
+    const handed = fromB.run(asking());
+    await nextTurn();
+    words.delete(C);
+    expect(await handed).toMatchObject({ successor: C });
   });
 });

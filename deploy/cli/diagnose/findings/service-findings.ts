@@ -19,6 +19,7 @@ import {
   maxLagMsOf,
   vaultProblemOf,
 } from "../../../../shared/wire/eligibility.ts";
+import { offlineEntry } from "../../../../shared/formats/revisions/decisions.ts";
 import { UNUSABLE_FOLDER } from "../../../../shared/wire/program-report.ts";
 import { isBehind, stuckAtOf, UNREADABLE } from "../../../../shared/wire/stranded.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
@@ -336,6 +337,9 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   // The newer application would not help this host either.
   if (known?.unfit === ENTRY_UNKNOWN && isEdited)
     return `first repair the newer application on the other hosts, whose entry was changed after it ran: ${cureOf("its text was changed after it ran", pool, facts)}. Afterwards update this host`;
+  const away = facts.config.hosts.find(({ id }) => offlineEntry(facts.decisions, id) !== null);
+  if (known?.unfit === ENTRY_UNKNOWN && !isServed && away !== undefined)
+    return `if ${away.id} has the newer application, run hotspare node online ${away.id}: it serves at once. Otherwise ${known.mend}`;
   const waiting = reportedPools(facts).find((one) => one.pool !== pool && ENTRY_FAILED.test(one.unfit ?? ""));
   if (known?.unfit === ENTRY_UNKNOWN && isShared && waiting !== undefined)
     return `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${known.mend}`;
