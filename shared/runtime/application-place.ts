@@ -164,9 +164,12 @@ export function isRefusedInOwnCallback(error: NodeJS.ErrnoException): boolean {
   return isRefusal && callers.length > 0 && callers.includes(foreignPlace(error) ?? "");
 }
 
+/** The frames of `node:readline` fill the stack, so that it does not reach down to the tick. Hotspare reads no lines with it in a host. */
+const OF_TICK = /node:internal\/process\/task_queues:\d+:\d+\)?$|[ (]node:internal\/readline\/interface:/;
+
 /** Like `isOfOwnCallback`, for a function of `process.nextTick`, from which streams call their listeners, too. */
 export const isOfOwnTick = (error: Error): boolean =>
-  abortedPlaces(error).length > 0 && /node:internal\/process\/task_queues:\d+:\d+\)?$/.test(error.stack ?? "");
+  abortedPlaces(error).length > 0 && OF_TICK.test(error.stack ?? "");
 
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {

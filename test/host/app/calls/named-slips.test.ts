@@ -154,6 +154,7 @@ const IN_TIMER = "careless-timers.ts:";
 it.each([
   ["/timer-with-bad-escape", IN_TIMER],
   ["/timer-with-bad-status", IN_TIMER],
+  ["/bad-line", IN_TIMER],
   ["/timer-in-write", IN_TIMER],
   ["/timer-in-read", IN_TIMER],
   // The application has `addJob` from the source, and the host runs the bundle, so the host takes that line for the application's.
