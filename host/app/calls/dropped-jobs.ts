@@ -75,7 +75,9 @@ export function findDroppedJobs(job: Maker["job"]): void {
   for (const check of (job === null ? undefined : shared[KEY]?.checks.get(job)) ?? []) check();
 }
 
-const CHANGE = /^\s*(?:insert|replace|update|delete)\s/i;
+/** A text for people may begin with one of these verbs, too. */
+const CHANGE =
+  /^\s*(?:(?:insert(?:\s+or\s+\w+)?|replace)\s+into|update(?:\s+or\s+\w+)?\s+\S+(?:\s+as\s+\w+)?\s+set|delete\s+from)\s/i;
 
 /** Returns whether the value is a statement as jobs write it: a list of SQL and its values. */
 export function isChangeList(value: unknown): boolean {

@@ -154,10 +154,15 @@ const isAssigned = ([first]: readonly Line[]): boolean => /^\s*\w+\s*=|\btry ?\{
 
 /** Ends where another function may have a variable of that name. */
 function scopeOf(name: string, lines: readonly Line[]): readonly Line[] {
-  const declared = new RegExp(String.raw`\b(?:const|let) \[*${name}\b|\b${name}\b[^=.]*=>`);
+  const declared = new RegExp(String.raw`\b(?:const|let) (?:\[*|\{[^}]*\b)${name}\b|\b${name}\b[^=.]*=>`);
   const depth = lines[0]?.text.search(/\S/) ?? 0;
   const closing = isAssigned(lines) ? /^\}|^\s*\}[);,]/ : /^\s*\}/;
   const hasLeft = (text: string): boolean => closing.test(text) && text.search(/\S/) < depth;
+  // A function that stands on one line ends there.
+  if (/=>.*\bawait .*\}\)?[;,]?\s*$/.test(lines[0]?.text ?? "") && isBalanced(lines[0]?.text ?? ""))
+    return lines.slice(0, 1);
   const end = lines.findIndex(({ text }, at) => at > 0 && (declared.test(text) || hasLeft(text)));
   return end === -1 ? lines : lines.slice(0, end);
 }
+
+const isBalanced = (text: string): boolean => text.split("{").length === text.split("}").length;

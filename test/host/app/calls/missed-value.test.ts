@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { isChangeList } from "../../../../host/app/calls/dropped-jobs.ts";
 import { missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
 import { unawaitedHelper } from "../../../../host/app/calls/source/unawaited-helper.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
@@ -85,3 +86,22 @@ it.each([
   writeFileSync(file, `async function find() {}\napp.get("/", async () => {\n${line}\n});\nif (find()) other();`);
   expect(unawaitedHelper(`${file}:2:5`)?.place ?? null).toBe(isNamed ? `${file}:3` : null);
 });
+
+it.each([
+  ["on one line", ["app.post('/a', async (r) => { const { value } = await pool.write(r, f); return value; });"]],
+  ["before a variable of the same name", ["const { value } = await pool.write(r, f);", "const { value } = r.body;"]],
+])("the result of a write ends with its route %s", (_, lines) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, [...lines, "if (value === undefined) return;"].join("\n"));
+  expect(missedInWrite(`${file}:1:20`, 7)).toBeNull();
+});
+
+it.each([
+  ["Update your profile", false],
+  ["Delete it later", false],
+  ["Insert coin", false],
+  ["update or ignore t as one set a = 1", true],
+  ["insert or replace into t values (1)", true],
+  ["REPLACE INTO t values (1)", true],
+  ["delete from t", true],
+])("whether a returned text is a statement: %s", (text, isSql) => expect(isChangeList([text])).toBe(isSql));
