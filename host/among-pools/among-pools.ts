@@ -1,9 +1,9 @@
 /** What all pools of a host share, in whichever thread they run. The main thread keeps it. */
 import type { Clock } from "../../shared/clock.ts";
 import { roomClaims, type ClaimRoom } from "./room-claims.ts";
-import { HANDOVERS, PoolTurns, TRIALS, type Turns } from "./turns.ts";
+import { ENTRIES, HANDOVERS, PoolTurns, TRIALS, type Turns } from "./turns.ts";
 
-export type TurnKind = "handovers" | "trials";
+export type TurnKind = "handovers" | "trials" | "entries";
 
 export interface AmongPools extends Readonly<Record<TurnKind, Turns>> {
   readonly claimRoom: ClaimRoom;
@@ -12,5 +12,6 @@ export interface AmongPools extends Readonly<Record<TurnKind, Turns>> {
 export const amongPoolsOf = (clock: Clock): AmongPools => ({
   handovers: new PoolTurns(HANDOVERS, clock),
   trials: new PoolTurns(TRIALS, clock),
+  entries: new PoolTurns(ENTRIES, clock),
   claimRoom: roomClaims(clock),
 });

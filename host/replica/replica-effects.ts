@@ -45,6 +45,7 @@ interface ReplicaEffectsOptions {
   readonly onMembers?: boolean;
   readonly claimRoom?: ClaimRoom;
   readonly trials?: Turns;
+  readonly entryTurns?: Turns;
   readonly localState: LocalState;
   readonly schema: readonly SchemaEntry[];
   readonly clock: Clock;
@@ -98,7 +99,7 @@ export class ReplicaEffects {
     this.copy = new CopyWatch(() => store().file, clock);
     const room = new EntryRoom({ ...options, onChange: () => this.#judgeSchema() });
     this.#fitness = new SchemaFitness({ ...options, start, room, onTried: () => this.#judgeSchema() });
-    this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock });
+    this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock, turns: options.entryTurns ?? null });
   }
 
   /** What this host does that may take long; `null`: nothing. */

@@ -75,9 +75,10 @@ export interface ReplicaOptions {
   /** Default: the vault is a folder. */
   readonly inBucket?: boolean;
   readonly onMembers?: boolean;
-  /** Default of both: the host has no other pool. */
+  /** Default of these three: the host has no other pool. */
   readonly claimRoom?: ClaimRoom;
   readonly trials?: Turns;
+  readonly entryTurns?: Turns;
   /** See `JournalReader`. Default: nobody is asked. */
   readonly askForNews?: AskForNews;
   readonly clock: Clock;

@@ -186,6 +186,7 @@ function buildReplica(
     onMembers: isOnMembers(vaultPlace),
     claimRoom: dependencies.amongPools.claimRoom,
     trials: dependencies.amongPools.trials,
+    entryTurns: dependencies.amongPools.entries,
     ...(isBucket(vaultPlace) && { askForNews: newsOf(dependencies, config.id) }),
     clock,
     random,

@@ -46,6 +46,7 @@ export class MainThread implements PeerClient {
   readonly amongPools: AmongPools = {
     handovers: { run: (rank, work) => this.#inTurn("handovers", rank, work) },
     trials: { run: (rank, work) => this.#inTurn("trials", rank, work) },
+    entries: { run: (rank, work) => this.#inTurn("entries", rank, work) },
     claimRoom: (claim) => this.#requests.send({ call: "claim-room", claim }),
   };
 

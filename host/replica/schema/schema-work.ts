@@ -3,7 +3,7 @@
  * because proxies must not replace a host that works.
  */
 import type { Clock } from "../../../shared/clock.ts";
-import { assert, isHotspareError } from "../../../shared/errors.ts";
+import { assert, HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { Head } from "../../../shared/formats/journal/head.ts";
 import { operationsOf, type EncodedRecord, type Operation } from "../../../shared/formats/journal/record.ts";
 import type { PoolId } from "../../../shared/ids.ts";
@@ -11,6 +11,7 @@ import { mayTakeLong } from "../../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
 import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
 import type { OperationsBatch, Store } from "../../store/store.ts";
+import type { Turns } from "../../among-pools/turns.ts";
 import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaWorkOptions {
@@ -20,6 +21,8 @@ export interface SchemaWorkOptions {
   /** `null`: the pool's own thread does everything. */
   readonly start: StartSchemaProcess | null;
   readonly room: Pick<EntryRoom, "require" | "stop">;
+  /** `null`: the host has no other pool. */
+  readonly turns: Turns | null;
   readonly clock: Clock;
 }
 
@@ -50,6 +53,8 @@ const MAX_TEXT = 900;
 export class SchemaWork {
   readonly #options: SchemaWorkOptions;
   #process: SchemaProcess | null = null;
+  /** Gives up the turn, or the wait for it; `null`: it has asked for none. */
+  #endTurn: (() => void) | null = null;
   /** Whether an entry continues in the next record. Only the process has the rest. */
   #isPartial = false;
   #work: Pick<Work, "what" | "sinceMs"> | null = null;
@@ -116,6 +121,8 @@ export class SchemaWork {
   end(): void {
     this.#process?.kill("it is not needed any more");
     this.#process = null;
+    this.#endTurn?.();
+    this.#endTurn = null;
     this.#isPartial = false;
     this.#work = null;
   }
@@ -152,6 +159,8 @@ export class SchemaWork {
   async #ask(request: Parameters<SchemaProcess["ask"]>[0]): ReturnType<SchemaProcess["ask"]> {
     const { start, store, id, clock } = this.#options;
     assert(start !== null, "a pool without schema processes asks none");
+    if (this.#endTurn === null && this.#options.turns !== null)
+      await this.#awaitTurn(this.#options.turns, request.type === "run");
     const onProgress = (): void => {
       this.#dueMs = Math.max(this.#dueMs, clock.monotonicMs() + STALLED_MS);
     };
@@ -160,6 +169,20 @@ export class SchemaWork {
     const done = await this.#process.ask(request);
     this.#dueMs = clock.monotonicMs() + QUIET_MS;
     return done;
+  }
+
+  /** The wait counts as progress: on any other host the pool would wait, too. @throws if `end` is called meanwhile */
+  async #awaitTurn(turns: Turns, isAwaited: boolean): Promise<void> {
+    const [begun, ended] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const endTurn = (): void => [begun, ended].forEach(({ resolve }) => resolve());
+    this.#endTurn = endTurn;
+    this.#dueMs = Number.POSITIVE_INFINITY;
+    // Requests wait for a takeover, so it comes before the copy of a standby. Among takeovers the newest record counts.
+    const rank = isAwaited ? -(this.#options.store().head?.logTimeMs ?? 0) : 1;
+    turns.run(rank, () => (begun.resolve(), ended.promise)).catch(begun.reject);
+    await begun.promise;
+    if (this.#endTurn !== endTurn)
+      throw new HotspareError("HS_INTERNAL", { what: "a schema process: it is not needed any more" });
   }
 
   #begin(what: string): void {

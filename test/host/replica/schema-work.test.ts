@@ -1,11 +1,13 @@
 /** Schema entries that take long, in a process of their own: the host goes on with everything else. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { PoolTurns } from "../../../host/among-pools/turns.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import { startSchemaProcess } from "../../../host/store/schema-process.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { add, Cluster, SCHEMA } from "./cluster.ts";
+import { HandClock } from "./hand-clock.ts";
 
 /** Never ends by itself. */
 const ENDLESS: SchemaEntry = {
@@ -108,4 +110,40 @@ test("a schema entry that fails only with the existing rows makes a standby unfi
   expect(a.serving).toBe(true);
   await a.write(add("x"));
   await until(() => b.lsn === a.lsn);
+});
+
+/** Starts a host whose only turn another pool has, until `free` is called. */
+async function startedBehindOther(): Promise<{ a: Replica; asked: string[]; free: () => void; turns: PoolTurns }> {
+  const turns = new PoolTurns({ atOnce: 1, gapMs: 3000, maxWaitMs: Number.POSITIVE_INFINITY }, new HandClock());
+  const other = Promise.withResolvers<void>();
+  void turns.run(0, () => other.promise);
+  const asked: string[] = [];
+  const a = await cluster.start("host-a", {
+    first: true,
+    schema: [...SCHEMA, FILLED],
+    entryTurns: turns,
+    startSchemaProcess: (options) => {
+      const real = startSchemaProcess(options);
+      const ask: typeof real.ask = (request) => (asked.push(request.type), real.ask(request));
+      return { ask, lowerPriority: () => real.lowerPriority(), kill: (why) => real.kill(why) };
+    },
+  });
+  await until(() => report(a).work?.what.startsWith("runs schema entry") === true);
+  return { a, asked, free: other.resolve, turns };
+}
+
+test("an entry waits for its turn among the pools, counts as work meanwhile, and frees the turn afterwards", async () => {
+  const { a, asked, free, turns } = await startedBehindOther();
+  expect(asked).not.toContain("run");
+  free();
+  await until(() => a.serving);
+  expect(await turns.run(0, async () => "next")).toBe("next");
+});
+
+test("a host that stops while an entry waits for its turn starts no process for it", async () => {
+  const { a, asked, free, turns } = await startedBehindOther();
+  await a.stop();
+  free();
+  await turns.run(0, async () => undefined);
+  expect(asked).not.toContain("run");
 });

@@ -28,6 +28,7 @@ function threadOf(amongPools: AmongPools): { readonly shared: AmongPools; readon
 test.each([
   ["handovers", 4],
   ["trials", 1],
+  ["entries", 2],
 ] as const)(
   "pools in eight threads do their %s %i at a time, also after a thread has crashed",
   async (kind, atOnce) => {
