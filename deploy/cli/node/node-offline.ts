@@ -6,7 +6,7 @@ import { askMembers, membersTrouble } from "../vault-reader/ask-members.ts";
 import { awaitMoved } from "./await-moved.ts";
 import { decideNode, NODE, onNode, PATIENCE_MS } from "./node-operation.ts";
 import { lateWithout, neededReason } from "./remaining-capacity.ts";
-import type { NodeSnapshot } from "./target-node.ts";
+import { servedPools, type NodeSnapshot } from "./target-node.ts";
 
 interface OfflineOptions {
   readonly last?: boolean;
@@ -72,6 +72,9 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     let tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
     let fewest = servedPools(look).length;
     const isOffline = (now: NodeSnapshot): boolean => {
+      // The first later revision is the decision of this command.
+      if (now.state.by === null && now.snapshot.decisions.revision > look.snapshot.decisions.revision + 1)
+        throw new HotspareError("HS_DECISION_REFUSED", { reason: `somebody has brought ${id} online again` });
       const pools = servedPools(now);
       // Pools take turns, so a host that serves fewer and fewer is not stuck.
       if (pools.length < fewest) tellAtMs = Math.max(tellAtMs, context.clock.monotonicMs() + PATIENCE_MS);
@@ -80,7 +83,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
       if (pool !== undefined && context.clock.monotonicMs() >= tellAtMs) {
         tellAtMs = Number.POSITIVE_INFINITY;
         context.warn(
-          `${id} still serves ${pool}, and keeps trying to hand it over. Hosts may be busy, a hook may refuse, or no other host is ready: hotspare switchover --pool ${pool} names the reason`,
+          `${id} still serves ${pool}, and keeps trying to hand it over. Hosts may be busy, a hook may refuse, or no other host is ready: hotspare switchover --pool ${pool} names the reason. hotspare node online ${id} takes this command back`,
         );
       }
       return now.state.state !== "in transition" && now.state.by !== null;
@@ -96,8 +99,3 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     return { ...outcome(state.state, `${id} is offline${rest}${hint}`), ...(trouble !== null && { trouble }) };
   },
 };
-
-function servedPools({ snapshot, state }: NodeSnapshot): readonly string[] {
-  const pools = snapshot.hosts.find(({ host }) => host.id === state.node)?.report?.pools ?? [];
-  return pools.filter(({ serving }) => serving).map(({ pool }) => pool);
-}

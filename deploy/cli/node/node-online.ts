@@ -5,8 +5,10 @@ import { ENTRY_FAILED, ENTRY_UNKNOWN } from "../../../shared/wire/eligibility.ts
 import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { catchUpStatus } from "./catch-up.ts";
-import { decideNode, NODE, onNode, PATIENCE_MS } from "./node-operation.ts";
-import type { NodeSnapshot } from "./target-node.ts";
+import { decideNode, NODE, onNode, PATIENCE_MS, type NodeOrder } from "./node-operation.ts";
+import { servedPools, type NodeSnapshot } from "./target-node.ts";
+
+const UNDISTURBED_MS = 60_000;
 
 export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
   title: "Bring a node back online",
@@ -30,7 +32,8 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
     const order = await onNode(given);
     const { client, node, look, options, context } = order;
     const { id } = node;
-    if (look.state.by !== null && look.state.state === "in transition") return await node.refuseBusy(look);
+    if (look.state.by !== null && look.state.state === "in transition" && !mayTakeBack(order))
+      return await node.refuseBusy(look);
     const outcome = await decideNode(order, { type: "online", node: id });
     const isSilent = look.snapshot.hosts.some(({ host, report }) => host.id === id && report === null);
     if (isSilent) return outcome("down", `${id} may take part again, but does not answer. Start it`);
@@ -51,6 +54,13 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
     return outcome(state.state, `${id} is back as ${state.role}, and has caught up`);
   },
 };
+
+/** A host may be unable to hand its pools over for ever. Only the command of somebody else is left alone, for a while. */
+function mayTakeBack({ look, client, context }: NodeOrder): boolean {
+  const { by, sinceMs } = look.state;
+  const isOld = Math.abs(context.clock.wallMs() - (sinceMs ?? 0)) >= UNDISTURBED_MS;
+  return servedPools(look).length > 0 && (by === client.by || isOld);
+}
 
 /** Whether the host has caught up as far as it can: its application does not suit the other pools. */
 const needsPerson = (config: Config, host: string, snapshot: ClusterSnapshot): boolean =>

@@ -65,7 +65,7 @@ export class TargetNode {
       for (;;) {
         const look = await this.snapshot();
         if (isThere(look)) return look;
-        if (clock.monotonicMs() >= untilMs) return await this.refuseBusy(look);
+        if (clock.monotonicMs() >= untilMs) throw stillWaiting(this.id, what);
         await sleep(clock, POLL_MS);
       }
     } finally {
@@ -73,6 +73,20 @@ export class TargetNode {
     }
   }
 }
+
+export function servedPools({ snapshot, state }: NodeSnapshot): readonly string[] {
+  const pools = snapshot.hosts.find(({ host }) => host.id === state.node)?.report?.pools ?? [];
+  return pools.filter(({ serving }) => serving).map(({ pool }) => pool);
+}
+
+const stillWaiting = (id: string, what: string): HotspareError =>
+  new HotspareError(
+    "HS_OPERATION_BUSY",
+    { what: id, first: what },
+    {
+      message: `${what}, but that has not ended within ten minutes. The decision stays in force; hotspare status shows what the node does`,
+    },
+  );
 
 const removedNode = (node: string): NodeState => ({
   node,

@@ -163,6 +163,15 @@ describe("node online", () => {
     expect(nodes.decisions.offline).toHaveLength(1);
   });
 
+  test("takes the decision back while the host still serves, and ends the command that waits for it", async () => {
+    nodes.follow("host-b");
+    const leaving = node("offline", "host-a");
+    await until(() => nodes.decisions.offline.length === 2);
+    expect((await node("online", "host-a", "--no-wait")).code).toBe(0);
+    expect(nodes.decisions.offline).toMatchObject([{ node: "host-b" }]);
+    expect((await leaving).err).toContain("somebody has brought host-a online again");
+  });
+
   test("keeps node offline from taking out a host that is coming back, and the refusal names the operator", async () => {
     await node("online", "host-b", "--no-wait", "--reason", "the disks are in");
     const shown = await node("offline", "host-b");
