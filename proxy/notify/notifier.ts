@@ -27,6 +27,7 @@ import {
 } from "../core/notices/notice-board.ts";
 import type { Notice } from "../core/notices/matter.ts";
 import { mayStillWait } from "../status/findings/job-findings.ts";
+import { isOfSilentHost } from "../status/findings/node-findings.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import type { CallHeartbeat } from "./call-heartbeat.ts";
 import { noticeText } from "./notice-text.ts";
@@ -158,7 +159,7 @@ export class Notifier {
       {
         found,
         isMoving,
-        isHidden: (about) => mayStillWait(about, now.pools),
+        isHidden: (about) => mayStillWait(about, now.pools) || isOfSilentHost(about, now.hosts),
         places: [...places.keys()],
         peers: peers().map(({ proxy, isSilent, content }) => ({ proxy, isSilent, report: content?.notices ?? null })),
         claimMs: claimTimeMs(gossip.intervalMs),

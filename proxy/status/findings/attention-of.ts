@@ -6,6 +6,7 @@ import type { ChangeEvent } from "../../core/change-events.ts";
 import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
 import { mayStillWait } from "./job-findings.ts";
+import { isOfSilentHost } from "./node-findings.ts";
 import { warnsOfServed } from "./pool-findings.ts";
 
 export interface Attention {
@@ -43,7 +44,9 @@ export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
         if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
       const ended = [...before].filter(([headline, isTold]) => isTold && !known.has(headline));
       const isHidden = (headline: string): boolean =>
-        (warnsOfServed(headline) && (hasMoved || hasOutage(status))) || mayStillWait(headline, status.pools);
+        (warnsOfServed(headline) && (hasMoved || hasOutage(status))) ||
+        mayStillWait(headline, status.pools) ||
+        isOfSilentHost(headline, status.hosts);
       known = new Map([...known, ...ended.filter(([headline]) => isHidden(headline))]);
       for (const [headline] of ended)
         if (!isHidden(headline)) publish({ type: "attention", headline, detail: "", isOver: true });

@@ -7,7 +7,7 @@ import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts"
 import { nodeRemarks } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
-import type { JudgedView } from "./judged-view.ts";
+import { isSilent, type JudgedView } from "./judged-view.ts";
 import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../status-view.ts";
 
 /** Work of a host that takes long, such as a schema entry or its trial. */
@@ -15,6 +15,14 @@ const PASSING = /^[^:]+: it (?:still tries schema entry |[^:]+ for \d+ s$)/;
 
 /** Only a primary looks for them. */
 export const FILES_ARE_LOST = "The vault has lost stored files.";
+
+const OF_NODES = /^(?:The disk of )?(.+?) (?:needs? a look|is (?:nearly )?full|(?:is|are) still at work)\.$/;
+
+/** A host that is down reports nothing, which is no all-clear for what it has reported before. */
+export function isOfSilentHost(headline: string, hosts: readonly HostStatus[]): boolean {
+  const named = OF_NODES.exec(headline)?.[1]?.split(/, | and /) ?? [];
+  return hosts.some((host) => isSilent(host) && named.includes(host.id));
+}
 
 export function nodeFindings(status: JudgedView): readonly Finding[] {
   const isExplained = explained(status);

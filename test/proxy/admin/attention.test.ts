@@ -120,3 +120,19 @@ test("many pools that are not served are one matter, however many are left", () 
   const several = "Several pools are not served.";
   expect([87, 49, 1].map(matterOf)).toEqual([several, several, "p1 is not served."]);
 });
+
+test("the trouble of a host gets no all-clear while that host is down", () => {
+  const well = statusOf(followed());
+  const alarms = ["main: it cannot take over: an older schema"];
+  const troubled = { ...well, hosts: well.hosts.map((host) => (host.id === C ? { ...host, alarms } : host)) };
+  const down = statusOf(followed().dead(C));
+  const ofHost = (status: typeof well) =>
+    next(status).filter((event) => "headline" in event && event.headline === `${C} needs a look.`);
+  expect([troubled, troubled, down, down, well].map(ofHost)).toMatchObject([
+    [],
+    [{ isOver: false }],
+    [],
+    [],
+    [{ isOver: true }],
+  ]);
+});
