@@ -65,12 +65,12 @@ groups:
           summary: "{{ $labels.instance }} cannot have the address {{ $labels.address }}, or another machine uses it"
           runbook: docs/monitoring.md#address-unusable
       - alert: HotspareNoFitStandby
-        # A standby that no proxy reaches takes nothing over.
+        # A standby that most proxies do not reach takes nothing over. On a machine that is cut off, its own proxy still does.
         expr: >-
           sum by (cluster, pool) (
             hotspare_is_standby * (1 - hotspare_unfit) * (1 - hotspare_alarm)
             unless on (cluster, instance) (
-              hotspare_info and on (cluster, host) max by (cluster, host) (hotspare_proxy_host_up) == 0
+              hotspare_info and on (cluster, host) avg by (cluster, host) (hotspare_proxy_host_up) < 0.5
             )
           ) == 0
           unless on (cluster, pool) (hotspare_pool_exported == 1 or hotspare_pool_alone == 1)
@@ -102,13 +102,13 @@ groups:
           runbook: docs/monitoring.md#host-down
       - alert: HotspareHostUnreached
         expr: >-
-          max by (cluster, host) (hotspare_proxy_host_up) == 0
+          avg by (cluster, host) (hotspare_proxy_host_up) < 0.5
           and on (cluster, host) hotspare_info
           unless on (cluster, host) label_replace(hotspare_offline == 1, "host", "$1", "node", "(.+)")
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "Host {{ $labels.host }} runs, but no proxy can use it"
+          summary: "Host {{ $labels.host }} runs, but most proxies cannot use it"
           runbook: docs/monitoring.md#host-unreached
       - alert: HotspareProxyDown
         # Finds the instance of a node that an operator took offline, by its last metrics.

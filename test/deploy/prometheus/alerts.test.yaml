@@ -166,7 +166,31 @@ tests:
         exp_alerts:
           - exp_labels: { cluster: "shop", host: "host-b", severity: "warning" }
             exp_annotations:
-              { summary: "Host host-b runs, but no proxy can use it", runbook: "docs/monitoring.md#host-unreached" }
+              {
+                summary: "Host host-b runs, but most proxies cannot use it",
+                runbook: "docs/monitoring.md#host-unreached",
+              }
+  - name: a machine is cut off, and its proxy sees only the host beside it
+    interval: 1m
+    input_series:
+      - { series: 'hotspare_info{instance="a", job="hotspare-hosts", cluster="shop", host="host-a"}', values: "1x10" }
+      - { series: 'hotspare_info{instance="b", job="hotspare-hosts", cluster="shop", host="host-b"}', values: "1x10" }
+      - { series: 'hotspare_proxy_host_up{instance="p", cluster="shop", host="host-a"}', values: "1x10" }
+      - { series: 'hotspare_proxy_host_up{instance="q", cluster="shop", host="host-a"}', values: "0x10" }
+      - { series: 'hotspare_proxy_host_up{instance="r", cluster="shop", host="host-a"}', values: "1x10" }
+      - { series: 'hotspare_proxy_host_up{instance="p", cluster="shop", host="host-b"}', values: "0x10" }
+      - { series: 'hotspare_proxy_host_up{instance="q", cluster="shop", host="host-b"}', values: "1x10" }
+      - { series: 'hotspare_proxy_host_up{instance="r", cluster="shop", host="host-b"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: HotspareHostUnreached
+        exp_alerts:
+          - exp_labels: { cluster: "shop", host: "host-b", severity: "warning" }
+            exp_annotations:
+              {
+                summary: "Host host-b runs, but most proxies cannot use it",
+                runbook: "docs/monitoring.md#host-unreached",
+              }
   - name: a firewall lies between the proxies
     interval: 1m
     input_series:
