@@ -164,8 +164,9 @@ export function isRefusedInOwnCallback(error: NodeJS.ErrnoException): boolean {
   return isRefusal && callers.length > 0 && callers.includes(foreignPlace(error) ?? "");
 }
 
-/** The frames of `node:readline` fill the stack, so that it does not reach down to the tick. Hotspare reads no lines with it in a host. */
-const OF_TICK = /node:internal\/process\/task_queues:\d+:\d+\)?$|[ (]node:internal\/readline\/interface:/;
+/** Hotspare reads no lines with `node:readline` in a host. A pipe brings the output of a child process. */
+const OF_TICK =
+  /(?:node:internal\/process\/task_queues|Pipe\.onStreamRead \(node:internal\/stream_base_commons):\d+:\d+\)?$|[ (]node:internal\/readline\/interface:/;
 
 /** Like `isOfOwnCallback`, for a function of `process.nextTick`, from which streams call their listeners, too. */
 export const isOfOwnTick = (error: Error): boolean =>
@@ -187,6 +188,11 @@ export function placeOfCall(trace: CallTrace | null, error: unknown): string | n
 /** Runs code of the application, whose errors then have a stack that reaches it. */
 export const withLongStacks = <Result>(run: () => Result): Result =>
   withFrames(Math.max(FRAMES, Error.stackTraceLimit), run);
+
+/** The same for all errors of this thread. With the ten frames of Node.js, one helper would hide who has called a listener. */
+export function keepLongStacks(): void {
+  Error.stackTraceLimit = Math.max(FRAMES, Error.stackTraceLimit);
+}
 
 function withFrames<Result>(count: number, run: () => Result): Result {
   const before = Error.stackTraceLimit;

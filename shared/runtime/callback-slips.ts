@@ -3,7 +3,13 @@
  * application throws on purpose in a timer, or outside a request, still ends the process, because programs rely on that.
  */
 import type { EventEmitter } from "node:events";
-import { isOfOwnCallback, isOfOwnTick, isRefusedInOwnCallback, placeInApplication } from "./application-place.ts";
+import {
+  isOfOwnCallback,
+  isOfOwnTick,
+  isRefusedInOwnCallback,
+  keepLongStacks,
+  placeInApplication,
+} from "./application-place.ts";
 
 interface SlipHearer {
   readonly isRequest: boolean;
@@ -24,6 +30,8 @@ const OF_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|ENOTEMPTY|ENAMETOOLONG)$/;
 
 /** Nor would it reach a server that is down. Hotspare listens to the errors of all its own connections. */
 const OF_CONNECTING = /^(?:connect|getaddrinfo)$/;
+/** Nor would it unpack the same upload. Hotspare unpacks nothing in a stream without a listener. */
+const OF_UNPACKING = /^Z_(?:DATA|BUF)_ERROR$/;
 
 let isForgiving = false;
 let forgiven: Error | null = null;
@@ -37,6 +45,7 @@ export const isForgiven = (error: unknown): boolean => forgiven !== null && erro
 export function forgiveCallbackSlips(present: () => SlipHearer | null): void {
   if (isForgiving) return;
   isForgiving = true;
+  keepLongStacks();
   process.on("uncaughtExceptionMonitor", (error, origin) => {
     const hearer = origin === "uncaughtException" && error instanceof Error && !heard.has(error) ? present() : null;
     const hear = hearer !== null && isSlip(error, hearer) ? hearer.hear : null;
@@ -73,7 +82,7 @@ function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolea
   if (isOfOwnCallback(error))
     return isTypo(error) || isWrongPath || (isRequest && !stack.includes("node:internal/timers"));
   if (isOfOwnTick(error)) return isTypo(error) || isWrongPath;
-  if (OF_CONNECTING.test(syscall)) return isRequest;
+  if (OF_CONNECTING.test(syscall) || OF_UNPACKING.test(code)) return isRequest;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
   return isWrongPath && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

@@ -149,12 +149,20 @@ it.each([
   expect(await post("/right-results")).toBe("200");
 });
 
+it("content that a stream without a listener cannot unpack fails only its request", async () => {
+  expect(await post("/bad-gzip")).toBe("500");
+  expect(await post("/right-results")).toBe("200");
+});
+
 const IN_TIMER = "careless-timers.ts:";
 
 it.each([
   ["/timer-with-bad-escape", IN_TIMER],
   ["/timer-with-bad-status", IN_TIMER],
   ["/bad-line", IN_TIMER],
+  ["/bad-line-in-helper", IN_TIMER],
+  ["/typo-in-helper", IN_TIMER],
+  ["/bad-output", IN_TIMER],
   ["/timer-in-write", IN_TIMER],
   ["/timer-in-read", IN_TIMER],
   // The application has `addJob` from the source, and the host runs the bundle, so the host takes that line for the application's.
