@@ -78,7 +78,7 @@ function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> 
     throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
   if (given instanceof Readable && given.readableDidRead && (given.readableEnded || given.listenerCount("data") > 0))
     throw misuse(
-      "this stream was read before, as by the parser of its content type. For a form pass `part.file`. Otherwise register a parser that leaves the body alone, or pass the bytes",
+      "this stream was read before, as by `part.toBuffer()` or the parser of its content type. Pass those bytes. To store without that copy, pass an unread `part.file`, or register a parser that leaves the body alone",
     );
   if ("truncated" in given) return whole(source, given);
   // Such as the lines of a table.

@@ -150,9 +150,9 @@ export class CheckedDbs {
         db.exec(sql);
         call.hasInserted = true;
         if (this.#isOfUser) this.#lookForObjects(sql, [], exec);
-        if (this.#isOfUser) this.#lookForQuery("exec", sql, call, exec);
         // Scripts are often long, and seldom have a place for a value.
         if (/[?:@$]/.test(sql)) this.#look(sql, [], exec);
+        else if (this.#isOfUser) this.#lookForQuery("exec", sql, call, exec);
       });
     const prepare = (sql: string, ...values: readonly unknown[]): Statement =>
       this.#guard(call, () => {

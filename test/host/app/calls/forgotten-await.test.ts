@@ -355,7 +355,7 @@ it("bytes are stored as they are, and a stream that a parser has read is not sto
 it("a stream of texts is stored, and one that a parser is still reading is not", async () => {
   expect(await (await fetch(`${careless.address}/lines`, { method: "POST" })).text()).toBe("8");
   expect(await (await fetch(`${careless.address}/piped`, { method: "POST" })).text()).toContain(
-    "For a form pass `part.file`",
+    "pass an unread `part.file`",
   );
 });
 
