@@ -69,7 +69,7 @@ export function planTakeover(
   const entering = serving === null && to === null ? enteringIn(snapshot, pool) : null;
   if (entering !== null)
     throw refused(
-      `${entering}, and serves pool ${pool} after that. Wait, or name another host with --to, which begins it anew`,
+      `${entering}, and serves pool ${pool} after that. Wait, or name another host with --to, which begins it anew if it has the same application`,
     );
   // Accepts any lag: a takeover that first has to replay the journal is better than none.
   const ranking = { snapshot, except: serving, maxLagMs: Number.POSITIVE_INFINITY, named: to };
@@ -135,7 +135,9 @@ export function consequences(takeover: ForcedTakeover): readonly string[] {
         ]),
     ...(entering === null || entering.startsWith(`${target} `)
       ? []
-      : [`${entering}, and would serve after that. ${target} begins it anew: better wait.`]),
+      : [
+          `${entering}, and would serve after that. ${target} begins it anew if it has the same application: better wait.`,
+        ]),
     takeover.isVaultOld
       ? "The vault is older than the data of a host, so acknowledged writes may be lost. Run `hotspare doctor` first."
       : "No acknowledged write is lost: the journal contains it, and the new primary reads the journal before it serves.",
