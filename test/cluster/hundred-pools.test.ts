@@ -78,51 +78,58 @@ test.each([
   await emptyFullestHost(nodes, "stop", (host) => nodes.signal(host, "SIGTERM"));
 });
 
-test("the application of 100 pools gets a schema entry: a host tries one at a time, and no request fails", async () => {
-  const app = join(import.meta.dirname, "versioned-app.ts");
-  const lines = IDLE_POOLS.map((id) => `  - { id: ${id}, app: "${app}", routes: [{ host: ${id}.test }] }\n`);
-  const versions = new Map<string, string>();
-  const nodes = await Nodes.make({
-    proxies: PROXIES.length,
-    extra: `${TLS}health: { interval: 1s, timeout: 3s }\npools:\n  - { id: busy, app: "${app}" }\n${lines.join("")}`,
-    placement: { ...ON_LOOPBACK, environment: (id) => ({ HOTSPARE_TEST_APP: versions.get(id) ?? "1" }) },
-    onMembers: true,
-  });
-  onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
-  writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: "));
-  nodes.startAll();
-  await allServed(nodes, 100, STARVED);
-  const writers = await startWriters(nodes, SPACE);
-  for (const host of nodes.hosts.keys()) {
-    const begun = performance.now();
-    await nodes.signal(host, "SIGTERM");
-    await allServed(nodes, 100, STARVED, 1);
-    const movedS = (performance.now() - begun) / 1000;
-    versions.set(host, "2");
-    nodes.start(host);
-    const processes: number[] = [];
-    await until(async () => {
-      processes.push(processTree(nodes.pid(host)).length - 1);
-      const { pools, hosts } = await nodes.status();
-      const follows = pools.every(
-        ({ primary, standbys }) => primary === host || standbys.some((one) => one.host === host),
-      );
-      return follows && hosts.every(({ alarms }) => !alarms.some((alarm) => alarm.includes("still tries")));
-    }, STARVED);
-    // One trial has the turn, one more begins every 20 s, and the last one may still be ending.
-    if (versions.size === 1) expect(Math.max(...processes)).toBeLessThanOrEqual(3);
+test.each([
+  ["of definitions", "2"],
+  ["that writes rows", "2 with rows"],
+])(
+  "the application of 100 pools gets a schema entry %s: a host tries one at a time, and no request fails",
+  async (_, version) => {
+    const app = join(import.meta.dirname, "versioned-app.ts");
+    const lines = IDLE_POOLS.map((id) => `  - { id: ${id}, app: "${app}", routes: [{ host: ${id}.test }] }\n`);
+    const versions = new Map<string, string>();
+    const nodes = await Nodes.make({
+      proxies: PROXIES.length,
+      extra: `${TLS}health: { interval: 1s, timeout: 3s }\npools:\n  - { id: busy, app: "${app}" }\n${lines.join("")}`,
+      placement: { ...ON_LOOPBACK, environment: (id) => ({ HOTSPARE_TEST_APP: versions.get(id) ?? "1" }) },
+      onMembers: true,
+    });
+    onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+    writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: "));
+    nodes.startAll();
     await allServed(nodes, 100, STARVED);
-    process.stderr.write(
-      `upgrade of ${host}: pools moved in ${movedS.toFixed(0)} s, ready after ${((performance.now() - begun) / 1000).toFixed(0)} s, up to ${Math.max(...processes)} schema processes; longest pause so far ${Math.round(writers.longestPauseMs)} ms\n`,
-    );
-  }
-  await writers.stop();
-  expect(writers.failures).toEqual([]);
-  expect((await fetch(`${nodes.url()}/seen`)).status).toBe(200);
-  const written = writers.acknowledged.map(({ id }) => id);
-  expect((await documentIds(nodes.url(), SPACE)).toSorted()).toEqual(written.toSorted());
-  expect(nodes.unexpectedEnds).toEqual([]);
-}, 1_200_000);
+    const writers = await startWriters(nodes, SPACE);
+    for (const host of nodes.hosts.keys()) {
+      const begun = performance.now();
+      await nodes.signal(host, "SIGTERM");
+      await allServed(nodes, 100, STARVED, 1);
+      const movedS = (performance.now() - begun) / 1000;
+      versions.set(host, version);
+      nodes.start(host);
+      const processes: number[] = [];
+      await until(async () => {
+        processes.push(processTree(nodes.pid(host)).length - 1);
+        const { pools, hosts } = await nodes.status();
+        const follows = pools.every(
+          ({ primary, standbys }) => primary === host || standbys.some((one) => one.host === host),
+        );
+        return follows && hosts.every(({ alarms }) => !alarms.some((alarm) => alarm.includes("still tries")));
+      }, STARVED);
+      // One trial has the turn, one more begins every 20 s, and the last one may still be ending.
+      if (versions.size === 1) expect(Math.max(...processes)).toBeLessThanOrEqual(3);
+      await allServed(nodes, 100, STARVED);
+      process.stderr.write(
+        `upgrade of ${host}: pools moved in ${movedS.toFixed(0)} s, ready after ${((performance.now() - begun) / 1000).toFixed(0)} s, up to ${Math.max(...processes)} schema processes; longest pause so far ${Math.round(writers.longestPauseMs)} ms\n`,
+      );
+    }
+    await writers.stop();
+    expect(writers.failures).toEqual([]);
+    expect((await fetch(`${nodes.url()}/seen`)).status).toBe(200);
+    const written = writers.acknowledged.map(({ id }) => id);
+    expect((await documentIds(nodes.url(), SPACE)).toSorted()).toEqual(written.toSorted());
+    expect(nodes.unexpectedEnds).toEqual([]);
+  },
+  1_200_000,
+);
 
 /** Waits until all proxies report that this many pools are served, each with so many standbys. */
 const allServed = (nodes: Nodes, count: number, patience: typeof PATIENCE, followers = 2): Promise<void> =>

@@ -5,7 +5,7 @@
 import type { App, SchemaEntry } from "hotspare";
 import * as spaces from "../../host/spaces/plugin.ts";
 
-const NEWER = process.env["HOTSPARE_TEST_APP"] === "2";
+const NEWER = process.env["HOTSPARE_TEST_APP"]?.split(" ")[0] === "2";
 const SEEN = { id: "seen", sql: "create table seen (id text primary key not null) strict" };
 
 const large = (mebibytes: number): SchemaEntry => ({
@@ -25,6 +25,7 @@ const WRONG = { id: "wrong", sql: "create unique index one_for_each_space on doc
 
 const ENTRIES: Readonly<Record<string, SchemaEntry>> = {
   "2": SEEN,
+  "2 with rows": { id: "seen", sql: `${SEEN.sql}; ${large(1).sql}` },
   slow: SLOW,
   "slow and wrong": { id: "slow", sql: `${SLOW.sql}; ${WRONG.sql}` },
   "20 MiB": large(20),
