@@ -99,7 +99,7 @@ export class ReplicaEffects {
     this.copy = new CopyWatch(() => store().file, clock);
     const room = new EntryRoom({ ...options, onChange: () => this.#judgeSchema() });
     this.#fitness = new SchemaFitness({ ...options, start, room, onTried: () => this.#judgeSchema() });
-    this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock, turns: options.entryTurns ?? null });
+    this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock, entryTurns: options.entryTurns });
   }
 
   /** What this host does that may take long; `null`: nothing. */

@@ -21,8 +21,8 @@ export interface SchemaWorkOptions {
   /** `null`: the pool's own thread does everything. */
   readonly start: StartSchemaProcess | null;
   readonly room: Pick<EntryRoom, "require" | "stop">;
-  /** `null`: the host has no other pool. */
-  readonly turns: Turns | null;
+  /** Default: the host has no other pool. */
+  readonly entryTurns?: Turns | undefined;
   readonly clock: Clock;
 }
 
@@ -157,10 +157,9 @@ export class SchemaWork {
   }
 
   async #ask(request: Parameters<SchemaProcess["ask"]>[0]): ReturnType<SchemaProcess["ask"]> {
-    const { start, store, id, clock } = this.#options;
+    const { start, store, id, clock, entryTurns } = this.#options;
     assert(start !== null, "a pool without schema processes asks none");
-    if (this.#endTurn === null && this.#options.turns !== null)
-      await this.#awaitTurn(this.#options.turns, request.type === "run");
+    if (this.#endTurn === null && entryTurns !== undefined) await this.#awaitTurn(entryTurns, request.type === "run");
     const onProgress = (): void => {
       this.#dueMs = Math.max(this.#dueMs, clock.monotonicMs() + STALLED_MS);
     };

@@ -90,7 +90,7 @@ const KEY_TOO_NEW = "take that key out of the file on each machine until no node
 
 /** For alarms and threads that hang, the doctor reads the report of the host itself. */
 function nodeLines(node: HostStatus | ProxyNodeStatus): readonly FindingLine[] {
-  const { id, version, configProblem, protocol, quarantined } = node;
+  const { id, version = null, configProblem, protocol, quarantined } = node;
   const mayBeNewKey = lacksNewKeys(version) && configProblem?.includes("unknown key") === true;
   const [invalid, correct] = isOfSecret(configProblem)
     ? [`${id}: ${configProblem}`, "correct that file, its owner or its mode"]

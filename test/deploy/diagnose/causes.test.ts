@@ -540,7 +540,7 @@ describe("beside nodes of 0.1.0, which do not start with a newer key", () => {
     const hosts = status.hosts.map((host) => ({ ...host, version: "0.3.0" }));
     const mixed = { ...status, hosts, proxies: status.proxies.map((proxy) => ({ ...proxy, version, configProblem })) };
     const found = diagnose(facts({ config: { ...facts().config, notify: [] }, status: mixed }));
-    return found.find((finding) => finding.text.includes(text))?.mend;
+    return found.find((finding) => finding.text.includes(text))?.mend ?? undefined;
   };
 
   test.each([

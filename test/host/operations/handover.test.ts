@@ -325,9 +325,10 @@ describe("just after schema entries", () => {
       pools.set(id, await cluster.follow(join(cluster.folder, `new-${id}`), id, NEWER));
     }
     await caughtUp();
-    const before = [A, C].map(
-      (id) => [id, { pools: [{ ...report(id).pools[0]!, role: "standby" as const }] }] as const,
-    );
+    const before = [A, C].map((id): [NodeId, Partial<HostReport>] => [
+      id,
+      { pools: [{ ...report(id).pools[0]!, role: "standby" }] },
+    ]);
     await handover().run(asking(B));
     words = new Map(before);
     const finder = successors(() => RULES, B);
