@@ -13,6 +13,9 @@ export const ENTRY_FAILED = /Cannot apply the schema entry/;
 /** The same for an entry of the pool that the application lacks. */
 export const ENTRY_UNKNOWN = /which this application does not know/;
 
+/** Begins `untried` while the first trial of the entries runs, or waits for its turn. */
+export const STILL_TRIES = "it still tries schema entry";
+
 /** A host that has not opened the pool yet, as the same reason. */
 export const STARTING = /^it is starting/;
 

@@ -1,7 +1,7 @@
 /** `hotspare node online`: brings an offline node back, and waits until a host has caught up. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { ENTRY_FAILED, ENTRY_UNKNOWN } from "../../../shared/wire/eligibility.ts";
+import { ENTRY_FAILED, ENTRY_UNKNOWN, STILL_TRIES } from "../../../shared/wire/eligibility.ts";
 import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { catchUpStatus } from "./catch-up.ts";
@@ -40,11 +40,15 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
     if (!options.wait || look.state.kind === "proxy") return outcome("in transition", `${id} is coming back`);
     const tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
     let hasTold = false;
-    const hasCaughtUp = ({ snapshot }: NodeSnapshot): boolean => {
-      const lack = catchUpStatus(client.config, id, snapshot);
+    const hasCaughtUp = (now: NodeSnapshot): boolean => {
+      const { snapshot } = now;
+      const lack = catchUpStatus(client.config, id, snapshot) ?? trialOf(client.config, id, snapshot);
       if (lack === null || context.clock.monotonicMs() < tellAtMs) return lack === null;
-      const message = `${id} is online, but cannot take over yet: ${lack}`;
-      if (needsPerson(client.config, id, snapshot))
+      const served = servedPools(now);
+      const keep =
+        served.length === 0 ? "" : `. It serves ${served.join(", ")}: keep it running until another host can`;
+      const message = `${id} is online, but cannot take over yet: ${lack}${keep}`;
+      if (trialOf(client.config, id, snapshot) === null && needsPerson(client.config, id, snapshot))
         throw new HotspareError("HS_OPERATION_BUSY", { what: id, first: lack }, { message });
       if (!hasTold) context.warn(message);
       hasTold = true;
@@ -60,6 +64,15 @@ function mayTakeBack({ look, client, context }: NodeOrder): boolean {
   const { by, sinceMs } = look.state;
   const isOld = Math.abs(context.clock.wallMs() - (sinceMs ?? 0)) >= UNDISTURBED_MS;
   return servedPools(look).length > 0 && (by === client.by || isOld);
+}
+
+/** A script that upgrades host after host must not go on before it is known that the new entries suit the rows. */
+function trialOf({ pools }: Config, host: string, snapshot: ClusterSnapshot): string | null {
+  const [first = null] = pools.flatMap(({ id }) => {
+    const { untried = "", serving = false } = poolEntryAt(snapshot, host, id) ?? {};
+    return !serving && untried.startsWith(STILL_TRIES) ? [`pool ${id}: ${untried}`] : [];
+  });
+  return first;
 }
 
 /** Whether the host has caught up as far as it can: its application does not suit the other pools. */

@@ -10,6 +10,7 @@ import { mkdirSync, rmSync } from "node:fs";
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { STILL_TRIES } from "../../../shared/wire/eligibility.ts";
 import { mayTakeLong } from "../../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
 import type { Store } from "../../store/store.ts";
@@ -117,7 +118,7 @@ export class SchemaFitness {
       const ids = idsIn(missing)
         .join(", ")
         .slice(0, MAX_TEXT / 2);
-      if (!isKnown) this.#untried = `it still tries schema entry ${ids} on a copy of its state`;
+      if (!isKnown) this.#untried = `${STILL_TRIES} ${ids} on a copy of its state`;
       this.#tryInTurn(store, start, ids);
       return isKnown ? known.reason : this.#remember(store, null);
     } catch (error) {

@@ -148,6 +148,16 @@ describe("node online", () => {
     expect(await running).toMatchObject({ code: 0, out: "host-b is back as standby, and has caught up" });
   });
 
+  test("waits for the trial of new schema entries, and fails with it", async () => {
+    nodes.decided = () => nodes.follow("host-b", { untried: "it still tries schema entry e3 on a copy of its state" });
+    const running = node("online", "host-b");
+    await until(() => nodes.decisions.offline.length === 0);
+    const looks = nodes.toldOf("look").length;
+    await until(() => nodes.toldOf("look").length > looks + 2);
+    nodes.follow("host-b", { unfit: "Cannot apply the schema entry e3: UNIQUE constraint failed" });
+    expect(await running).toMatchObject({ code: 69, err: expect.stringContaining("UNIQUE") });
+  });
+
   test("changes nothing the second time", async () => {
     nodes.decided = () => nodes.follow("host-b");
     await node("online", "host-b");
