@@ -42,7 +42,7 @@ const ADVICE: readonly (readonly [reason: RegExp, advice: Advice])[] = [
   [
     /^its command failed/,
     ({ ip, proxy }) =>
-      `run the command in \`move\` on that machine, as the user of the proxy, with the arguments try ${bareIp(ip)} ${proxy}, and correct it until its exit code is 0`,
+      `run the command in \`move\` on that machine, as the user of the proxy, with the arguments try ${bareIp(ip)} ${proxy}, and correct it until its exit code is 0. If it is 0 already, the command fails only with move in place of try, or under the unit of the proxy, which hides /home and lets it write only to /var/lib/hotspare`,
   ],
   [
     /^the system refuses it/,

@@ -28,7 +28,9 @@ it.each([
 );
 
 it("the status has advice on a floating address for a command that fails", () =>
-  expect(adviceOn("failed:exit code 1\nno such route", null)).toContain("with the arguments try 10.0.0.100 proxy-2"));
+  expect(adviceOn("failed:exit code 1\nno such route", null)).toMatch(
+    /with the arguments try 10\.0\.0\.100 proxy-2.*under the unit of the proxy/,
+  ));
 
 it("the status refers to the other machine for a problem that only a newer version knows", () => {
   const problem = { ip: `${IP}/24`, on: "eth0", proxy: "proxy-2", reason: "something new" };
