@@ -8,7 +8,7 @@ import { certificateFindings } from "./certificate-findings.ts";
 import { asOutage, withEvents, type Finding } from "./finding.ts";
 import { jobFindings } from "./job-findings.ts";
 import { lostFindings, memberFindings, withoutVault } from "./vault-findings.ts";
-import { differentConfigurations, nodeFindings, stillServing } from "./node-findings.ts";
+import { awaitingOtherVault, differentConfigurations, nodeFindings, stillServing } from "./node-findings.ts";
 import { clusterFindings } from "./cluster-findings.ts";
 import { isActive, UNDER_SYSTEMD, type Around, type JudgedView } from "./judged-view.ts";
 import type { PoolStatus } from "../status-view.ts";
@@ -62,6 +62,7 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...others,
     ...withoutVault(view).map(withEvents),
     ...clusterFindings(view),
+    ...awaitingOtherVault(view),
     ...differentConfigurations(view),
   ];
   return [

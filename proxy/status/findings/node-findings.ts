@@ -4,7 +4,7 @@ import { mayRunUntried } from "../../../shared/wire/eligibility.ts";
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
 import { DENIED_FILES, LOST_FILES, OTHER_HISTORY } from "../../../shared/wire/stranded.ts";
 import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
-import { nodeRemarks } from "../node-remarks.ts";
+import { MOVING_GUIDE, nodeRemarks, restartCaution } from "../node-remarks.ts";
 import { jobTexts } from "./job-findings.ts";
 import { lastingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
 import { isSilent, type JudgedView } from "./judged-view.ts";
@@ -74,6 +74,15 @@ export const stillServing = ({ hosts, pools }: JudgedView): readonly Finding[] =
     const line = warning("operations", text, `run ${why.command}, which says why no other host gets it`);
     return [{ ...warn(`${text}.`, "Do not stop its machine yet.", why), lines: [line] }];
   });
+
+/** The doctor reads the file itself, and knows which step is next. */
+export function awaitingOtherVault({ hosts, proxies }: JudgedView): readonly Finding[] {
+  const waiting = [...hosts, ...proxies].filter(({ pendingRestart = [] }) => restartCaution(pendingRestart) !== "");
+  if (waiting.length === 0) return [];
+  const detail = `${namesOf(waiting)} would start with that vault, and may find no data there.`;
+  const ask = step("Restart no node yet.", `The doctor names the next step of ${MOVING_GUIDE}.`, "hotspare doctor");
+  return [warn("The configuration names another vault than the one in use.", detail, ask)];
+}
 
 /** A route that one copy lacks sends its clients to another pool. The doctor compares the keys itself. */
 export function differentConfigurations({ hosts, proxies }: JudgedView): readonly Finding[] {

@@ -136,3 +136,13 @@ test("the trouble of a host gets no all-clear while that host is down", () => {
     [{ isOver: true }],
   ]);
 });
+
+test("nodes whose file names another vault need attention, also if all files are alike", () => {
+  const well = statusOf(followed());
+  const headlines = (key: string): readonly string[] =>
+    noticesOf({ ...well, hosts: well.hosts.map((host) => ({ ...host, pendingRestart: [key] })) }).found.map(
+      ({ headline }) => headline,
+    );
+  expect(headlines("vault.id")).toEqual(["The configuration names another vault than the one in use."]);
+  expect(headlines("pools[main].app")).toEqual([]);
+});
