@@ -557,3 +557,11 @@ describe("beside nodes of 0.1.0, which do not start with a newer key", () => {
     expect(mendOf("is not valid", version, "hotspare.yaml:25: notify: found an unknown key")).toMatch(mend);
   });
 });
+
+test.each([
+  ["restoring", /^wait: the host is starting/],
+  ["standby", /^find long statements/],
+] as const)("the cure for a stalled thread fits a pool that is %s", (role, mend) => {
+  const hosts = [primary, { ...standby, report: report({}, { role, tickAgeMs: 11_000 }) }];
+  expect(diagnose(facts({ hosts })).find(({ text }) => text.includes("has not ticked"))?.mend).toMatch(mend);
+});

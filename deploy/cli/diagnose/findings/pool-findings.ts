@@ -152,7 +152,10 @@ function stalled(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host, report }) => {
     const ageMs = report.mainTickAgeMs;
     // If the main thread hangs, its report on the other threads is as old as its last tick.
-    const isStarting = report.pools.length === 0 || (report.opening ?? []).length > 0;
+    const isStarting =
+      report.pools.length === 0 ||
+      (report.opening ?? []).length > 0 ||
+      report.pools.some(({ role }) => role === "offline" || role === "restoring");
     const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application. The log of ${host.id} names the route and line of a loop that lasts`;
     if (ageMs <= STALLED_MS) return report.pools.flatMap((entry) => poolStalled(host.id, entry, advice));
     const states = report.pools.map(({ pool }) => trouble.hung(host.id, pool));
