@@ -3,13 +3,15 @@
  * server would begin with nothing, and a later host with the data would put it aside. Hosts learn from their status files
  * who has data.
  */
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, opendirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../../shared/clock.ts";
 import { sha256 } from "../../../shared/hash.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
+import { accessProblem } from "../../../shared/vault/access-problem.ts";
 import { folderLife } from "../../../shared/vault/folder-life.ts";
 import type { FirstDataReport } from "../../../shared/wire/host-status.ts";
+import { UNUSABLE_FOLDER } from "../../../shared/wire/program-report.ts";
 import type { Store } from "../../store/store.ts";
 import type { StatusFileReader } from "../../vault/host-status-files.ts";
 import { versionOf } from "../tables/program-tables.ts";
@@ -58,6 +60,8 @@ export class FirstData {
   readonly #beganMs: number;
   #askedMs = Number.NEGATIVE_INFINITY;
   #own: FirstDataReport = { folder: "", content: "" };
+  /** Why this host cannot tell what its folder has; `null`: it can. */
+  #unreadable: string | null = null;
   #nextLookMs = Number.NEGATIVE_INFINITY;
   #mayServe = false;
   #hasVersion = false;
@@ -75,7 +79,8 @@ export class FirstData {
     this.#ask();
     const former = formerPool(pools, pool, data);
     if (former !== null) return formerText(data, former, join(pools, former, "program"));
-    const problem = this.#judge(this.#look());
+    const own = this.#look();
+    const problem = this.#unreadable ?? this.#judge(own);
     this.#mayServe = problem === null;
     return problem;
   }
@@ -136,12 +141,14 @@ export class FirstData {
   }
 
   #look(): FirstDataReport {
-    const { data, clock } = this.#options;
+    const { data, pools, clock } = this.#options;
     const beganMs = clock.monotonicMs();
     if (beganMs < this.#nextLookMs) return this.#own;
-    this.#own = existsSync(data)
-      ? { folder: sha256(Buffer.from(folderLife(data))), content: contentOf(data) }
-      : { folder: "", content: "" };
+    this.#unreadable = whyUnreadable(data);
+    // Such a folder may have the data, so the other hosts must not take it for empty.
+    if (this.#unreadable !== null) this.#own = { folder: sha256(folderLife(pools)), content: sha256("unreadable") };
+    else if (existsSync(data)) this.#own = { folder: sha256(Buffer.from(folderLife(data))), content: contentOf(data) };
+    else this.#own = { folder: "", content: "" };
     const endedMs = clock.monotonicMs();
     this.#nextLookMs = endedMs + Math.max(LOOK_MS, (endedMs - beganMs) / LOOK_PART);
     return this.#own;
@@ -149,6 +156,19 @@ export class FirstData {
 
   #isBegun(store: State): boolean {
     return (this.#hasVersion ||= hasVersion(store));
+  }
+}
+
+/** Returns `null` for a folder that can be listed, or that is not there. */
+function whyUnreadable(data: string): string | null {
+  try {
+    opendirSync(data).closeSync();
+    return null;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") return null;
+    const cure = accessProblem(data) ?? "Make the folder readable";
+    return `${UNUSABLE_FOLDER} ${data} (${code}), and the pool begins on no host until it can look there for data. ${cure}`;
   }
 }
 

@@ -1,5 +1,5 @@
 /** Which host begins a pool whose server brings its data along. */
-import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
@@ -67,6 +67,19 @@ test("a pool begins on the host with the data, while the first one has an empty 
 
 test("a pool begins on the first host if no host has data", async () => {
   expect(await begin(5)).toEqual(["host-a"]);
+});
+
+test.each(["host-a", "host-b"])("a folder that %s cannot list does not count as empty", async (host) => {
+  const data = join(root, host, "data");
+  rmSync(data, { recursive: true });
+  // Root may read every folder, but no link to itself.
+  symlinkSync(data, data);
+  expect(await begin(60)).toEqual([]);
+  expect(problemOf(host)).toMatch(/data \(ELOOP\), and the pool begins on no host until/);
+  rmSync(data);
+  mkdirSync(data);
+  put(host, "1234 notes");
+  expect(await begin(5)).toEqual([host]);
 });
 
 test("a host with an empty folder does not begin while another one may have data", async () => {
