@@ -57,7 +57,7 @@ export class MisplacedData {
   #lookedMs = Number.NEGATIVE_INFINITY;
   /** When the last upload began that got a look of its own. */
   #uploadMs = Number.NEGATIVE_INFINITY;
-  /** Those whose first request has got a look of its own. */
+  /** The routes after whose first request the host has looked for files. */
   readonly #routes = new Set<string>();
 
   constructor(options: MisplacedOptions) {
