@@ -15,7 +15,6 @@ import {
   LSN_HEADER,
   OUTCOME_HEADER,
   OWNER_HEADER,
-  readEpoch,
   readLsn,
   type Outcome,
 } from "../../shared/wire/headers.ts";
@@ -43,6 +42,7 @@ import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld, withdrawSuccess } from "./calls/held-answer.ts";
 import { deferReady } from "./calls/defer-ready.ts";
+import { staleEpochError } from "./calls/stale-epoch.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import { Registration } from "./calls/registration.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
@@ -253,7 +253,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       scope.watch(isOfUser);
       pool.enter(request, scope);
       const begin = (): void => {
-        const late = staleHostError(request, access);
+        const late = staleEpochError(request, access);
         if (late) scope.fail(late);
         // Sent directly: the scope would break the connection of an unknown outcome, so that the proxy asks again.
         else if (hasRunOnce(request)) return sendProblem(reply, problemOf(unknownOutcome()));
@@ -358,16 +358,6 @@ const unknownOutcome = (): HotspareError => new HotspareError("HS_OUTCOME_UNKNOW
 /** Returns the LSN of the response: the one that the request read, or a later one that the application set. */
 const responseLsn = (reply: FastifyReply, seen: number): string =>
   String(Math.max(seen, readLsn(reply.getHeader(LSN_HEADER) as string | undefined) ?? 0));
-
-/**
- * Returns an error if this host is not the primary: the proxy has seen a higher epoch serve. A handler that runs once must not even begin
- * here.
- */
-function staleHostError(request: FastifyRequest, access: PoolAccess): HotspareError | null {
-  const seen = readEpoch(request.headers[EPOCH_HEADER]);
-  const isStale = seen !== null && (seen > (access.fence?.epoch ?? 0) || (runsOnce(request) && !access.serving));
-  return isStale ? new HotspareError("HS_NOT_PRIMARY", { pool: access.id }) : null;
-}
 
 /** Replaces the application's answer, because what it reports did not happen. */
 function override(reply: FastifyReply, payload: unknown, failure: HotspareError): string {

@@ -50,6 +50,10 @@ test(`${FRESH} fresh seeds from ${FIRST_FRESH} on hold every invariant, however 
 
 test.each(FOUND)("seed %i: %s", async (seed) => expect(await failureOf(seed)).toBe(""));
 
+test("seed 323731680: a withdrawn request returned to a term that was over, and the next term executed it uncounted", async () => {
+  expect((await simulate({ seed: 323_731_680, usage: true })).failure?.text ?? "").toBe("");
+});
+
 test.each<[string, Partial<Swarm>, readonly string[]]>([
   [
     "jump: hosts go into quarantine, primaries hand over, and all return when the clocks are right",

@@ -295,7 +295,7 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     this.#receivedBytes = 0;
     const code = this.#retries.endAttempt(executed, this.#route, this.body.replayable);
     this.#route = null;
-    const { doubt } = this.#retries;
+    const doubt = executed === "doubted" ? this.#retries.doubt : null;
     if (doubt !== null && attempt !== null) LateAnswer.await(attempt, context.clock, () => this.#retries.clear(doubt));
     if (code !== null) return this.#fail(code);
     context.metrics.replayed(config.id);

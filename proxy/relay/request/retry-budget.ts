@@ -12,9 +12,11 @@ import type { OpenRoute } from "./park-requests.ts";
  */
 export type AttemptOutcome = "yes" | "no" | "doubted" | "held";
 
-/** A withdrawn attempt. Its host may still say what has become of it. */
+/** The withdrawn attempts at one route, which are one execution at most. Their host may still say what has become of each. */
 export interface Doubt {
   readonly route: OpenRoute;
+  /** How many of them the host has not cleared. */
+  open: number;
   /** Whether it counts as an execution, because the request has gone to another host. */
   isCounted: boolean;
 }
@@ -52,7 +54,7 @@ export class RetryBudget {
     return this.#executions + 1 >= MAX_EXECUTIONS;
   }
 
-  /** The withdrawn attempt that ended last; `null`: the last one ended in another way. */
+  /** The withdrawn attempts that are not counted yet. */
   get doubt(): Doubt | null {
     return this.#doubt;
   }
@@ -67,7 +69,9 @@ export class RetryBudget {
    * request may be sent again, otherwise the error for its client.
    */
   endAttempt(outcome: AttemptOutcome, route: OpenRoute | null, replayable: boolean): ErrorCode | null {
-    this.#doubt = outcome === "doubted" && route !== null ? { route, isCounted: false } : null;
+    // A refusal leaves the doubt: it may come from a new process, after an earlier attempt has killed the old one.
+    if (outcome === "yes") this.#doubt = null;
+    if (outcome === "doubted" && route !== null) (this.#doubt ??= { route, open: 0, isCounted: false }).open += 1;
     if (outcome === "no") return replayable ? null : this.mayHaveHappened ? "HS_OUTCOME_UNKNOWN" : "HS_NOT_APPLIED";
     this.#attempts += 1;
     this.#last = route;
@@ -86,14 +90,16 @@ export class RetryBudget {
    */
   beginAttempt(route: OpenRoute, replayable: boolean): ErrorCode | null {
     const doubt = this.#doubt;
-    this.#doubt = null;
     if (doubt === null || isSame(doubt.route, route)) return null;
+    this.#doubt = null;
     doubt.isCounted = true;
     return this.#countExecution(replayable);
   }
 
   /** The host of a withdrawn attempt has said that nothing happened there. */
   clear(doubt: Doubt): void {
+    doubt.open -= 1;
+    if (doubt.open > 0) return;
     if (this.#doubt === doubt) this.#doubt = null;
     if (doubt.isCounted) this.#executions -= 1;
     doubt.isCounted = false;

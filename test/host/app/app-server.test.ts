@@ -349,6 +349,18 @@ describe("a request with the epoch that a proxy has seen", () => {
     }
   });
 
+  it('is answered "not primary" if it comes again for a term that is over, so that the proxy counts that term', async () => {
+    const { fastify } = await start((app) => void app.get("/", () => "ok"));
+    const outcomeAt = async (epoch: string): Promise<unknown> => {
+      const { headers } = await fastify.inject({
+        url: "/",
+        headers: { "hotspare-epoch": epoch, "hotspare-attempt": "2" },
+      });
+      return headers["hotspare-outcome"];
+    };
+    expect([await outcomeAt("2"), await outcomeAt("3")]).toEqual(["not-primary", undefined]);
+  });
+
   it('is answered "not primary", without an owner, when the host knows no fence', async () => {
     const access = new FakePoolAccess();
     access.fence = null;

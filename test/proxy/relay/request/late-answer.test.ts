@@ -73,3 +73,26 @@ test("a request that was withdrawn from two silent hosts is poison, and reaches 
   expect(codeOf(await sent)).toBe("HS_REQUEST_POISON");
   expect([a.received.length, b.received.length]).toEqual([1, 1]);
 });
+
+test.each(["at once", "after its withdrawal"])(
+  "a withdrawn request stays counted if it returns to a host that has restarted since, and is refused there %s",
+  async (when) => {
+    const { a, b } = plane;
+    plane.routeTo(a, 1);
+    const first = kept(a);
+    const sent = send(plane.address, { method: "POST" }, "x");
+    await first;
+    const returned = kept(a);
+    plane.plane.abandon(MAIN, a.id, 1);
+    const response = await returned;
+    const second = kept(b);
+    if (when === "at once") plane.routeTo(b, 2);
+    else replace(a, b, 2);
+    refuse(response);
+    await second;
+    a.script = (_, third) => void third.end("executed in a third term");
+    replace(b, a, 3);
+    expect(codeOf(await sent)).toBe("HS_REQUEST_POISON");
+    expect([a.received.length, b.received.length]).toEqual([2, 1]);
+  },
+);
