@@ -63,5 +63,4 @@ export const MUTATION_SEEDS: Readonly<Record<string, number>> = {
   "members: one member's silence about a name is enough": 1,
   "members: a read believes one member": 2,
   "members: an empty disk votes": 1,
-  "members: a new disk copies open votes from one member": 125,
 };

@@ -10,6 +10,17 @@ export interface NearbyMutation {
 
 export const NEARBY_MUTATIONS: readonly NearbyMutation[] = [
   {
+    name: "members: a new disk copies open votes from one member",
+    edits: [
+      {
+        file: "shared/vault/members/replace-member.ts",
+        find: 'const heard = await Promise.all(others.map((other) => ask(other, "read", { name })));',
+        replace: 'const heard = await Promise.all(others.slice(0, 1).map((other) => ask(other, "read", { name })));',
+      },
+    ],
+    test: "test/shared/vault/members/members-vault.test.ts",
+  },
+  {
     name: "a unique index of some rows counts only its own columns",
     edits: [
       {

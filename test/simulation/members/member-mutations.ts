@@ -8,7 +8,6 @@ import type { MembersSwarm } from "./members-world.ts";
 const REGISTER = "shared/vault/members/register.ts";
 const VAULT = "shared/vault/members/members-vault.ts";
 const MEMBER = "shared/vault/members/member.ts";
-const REPLACE = "shared/vault/members/replace-member.ts";
 
 /** Many writers, of whom some end in the middle, and members that are away. */
 const disturbed = (swarm: MembersSwarm): MembersSwarm => ({
@@ -146,18 +145,6 @@ export const MEMBER_MUTATIONS: readonly Mutation[] = [
         file: "shared/vault/members/quorum.ts",
         find: 'if (member.welcome.disk !== disk) return refused("it has another disk, which does not vote");',
         replace: 'if (disk === undefined) return refused("it has another disk, which does not vote");',
-      },
-    ],
-  },
-  {
-    name: "members: a new disk copies open votes from one member",
-    by: "members",
-    membersFocus: withLostDisks,
-    edits: [
-      {
-        file: REPLACE,
-        find: 'const heard = await Promise.all(others.map((other) => ask(other, "read", { name })));',
-        replace: 'const heard = await Promise.all(others.slice(0, 1).map((other) => ask(other, "read", { name })));',
       },
     ],
   },

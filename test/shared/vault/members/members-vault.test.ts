@@ -118,6 +118,22 @@ describe("a vault on the disks of three members", () => {
     expect(second).toBe("m-2");
   });
 
+  test.each([0, 1])("a new disk gets the vote that only the lost disk and member %i had", async (at) => {
+    const members = await start();
+    const [knower, lost] = [members.ids[at]!, members.ids[2]!];
+    for (const link of members.connect().filter(({ member }) => member === knower || member === lost)) {
+      await link.tried;
+      const asked = { name: record(1), ballot: FAST, value: "ab".repeat(32), size: 2 };
+      const answered = await link.ask("accept", asked, { configuration: 1, body: bytes("ok") });
+      expect(answered?.answer).toMatchObject({ isOk: true, isDecided: false });
+    }
+    await members.loseDisk(lost);
+    const replacing = { members: members.connect(), vault: members.open(), clock: systemClock };
+    await replaceMember({ ...replacing, member: lost, onStep: () => undefined });
+    await members.stop(knower);
+    expect(await members.open().get(record(1), WHOLE)).toEqual(bytes("ok"));
+  });
+
   test("a node that stays connected learns which disks vote after each change", async () => {
     const members = await LocalMembers.startNew();
     opened.push(members);
