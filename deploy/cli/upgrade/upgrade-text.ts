@@ -2,6 +2,7 @@
 import { createColors } from "picocolors";
 import { rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
+import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { FORMATS } from "./format-table.ts";
@@ -70,10 +71,14 @@ function roleText({ id, kind, pools }: NodeVersions, { starting }: UpgradePlan):
 function remarkOn({ problem, node, kind, pools }: NodeVersions, own: OwnVersions): string {
   if (problem !== null) return problem;
   if (pools.some(isTooOldFor)) return "its program is too old to read a pool";
+  const unfit = pools.find(isUnfit);
+  if (unfit !== undefined) return `pool ${unfit.pool}: ${unfit.schemaProblem}`;
   const trying = pools.find(({ untried }) => untried !== undefined);
   if (trying !== undefined) return `pool ${trying.pool}: ${trying.untried}`;
   return kind === "host" && node !== null && node !== own.node ? "another Node.js than here" : "";
 }
+
+const isUnfit = ({ schemaProblem }: PoolReport): boolean => schemaProblem !== undefined;
 
 function poolTable({ plan, own }: UpgradeShown): string {
   const rows = plan.pools.map(({ pool, primary, format }) => [
@@ -95,6 +100,9 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   const isUntried = shown.nodes.some(({ pools }) => pools.some(({ untried }) => untried !== undefined));
   if (steps.length === 0 && isUntried)
     return "Hotspare itself is upgraded. New schema entries of the application are not tried yet: keep a host with the old one running";
+  const unfit = shown.nodes.filter(({ pools }) => pools.some(isUnfit)).map(({ id }) => id);
+  if (steps.length === 0 && unfit.length > 0)
+    return `Hotspare itself is upgraded. With its application ${unfit.join(", ")} cannot take over: hotspare doctor says what to do`;
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
   const hasUpdates = steps.some((step) => step.type === "update");

@@ -101,6 +101,15 @@ describe("upgrade check", () => {
     expect(out).not.toContain("nothing left to do");
   });
 
+  test("does not say that nothing is left to do while the application of a host is too old", async () => {
+    const schemaProblem = "The pool's state contains the schema entry big, which this application does not know";
+    report = { ...report, pools: report.pools.map((pool) => ({ ...pool, schemaProblem })) };
+    const { out } = await run("check");
+    expect(out).toContain(`pool main: ${schemaProblem}`);
+    expect(out).toContain(`With its application ${HOST} cannot take over`);
+    expect(out).not.toContain("nothing left to do");
+  });
+
   test.each([
     [1, "0.1.0 (first)"],
     [2, "0.1.0 (second)"],
