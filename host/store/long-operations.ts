@@ -7,8 +7,16 @@ import type { Operation } from "../../shared/formats/journal/record.ts";
 import { CREATE_STAGED } from "./operations/staged-changes.ts";
 import { OWN_STATEMENTS } from "./run-operations.ts";
 
-/** Statements that can make rows by themselves. Triggers with such a line are rare enough to count, too. */
-const MAKES_ROWS = /(?:^|;|\*\/)\s*(?:insert|replace|update|delete|with)\b|\btable\s+\S+\s+as\b/im;
+/** Statements that can write any number of rows. Triggers with such a line are rare enough to count, too. */
+const WRITES_ROWS = /(?:^|;|\*\/)\s*(?:update|delete|with)\b|\btable\s+\S+\s+as\b/im;
+const INSERTS = /(?:^|;|\*\/)\s*(?:insert|replace)\b/im;
+/** With these words a short text can insert much. */
+const MULTIPLIES = /\b(?:select|zeroblob|randomblob|printf|format)\b/i;
+const MAX_BRIEF_CHARACTERS = 65_536;
+
+/** A few rows that the text spells out, such as default settings, cost as much as an ordinary write. */
+const makesManyRows = (sql: string): boolean =>
+  WRITES_ROWS.test(sql) || (INSERTS.test(sql) && (MULTIPLIES.test(sql) || sql.length > MAX_BRIEF_CHARACTERS));
 
 /** `head`: the state before the operations. Without commits there are no rows, so definitions are brief. */
 export const mayTakeLong = (operations: readonly Operation[], head: Head | null): boolean =>
@@ -16,7 +24,7 @@ export const mayTakeLong = (operations: readonly Operation[], head: Head | null)
     if (operation.type === "staged") return true;
     // Only Hotspare's own statements have parameters.
     if (operation.type !== "sql" || operation.parameters.length > 0 || isOwn(operation.sql)) return false;
-    return (head?.lsn ?? 0) > 0 || MAKES_ROWS.test(operation.sql);
+    return (head?.lsn ?? 0) > 0 || makesManyRows(operation.sql);
   });
 
 const isOwn = (sql: string): boolean => sql === CREATE_STAGED.sql || OWN_STATEMENTS.has(sql);

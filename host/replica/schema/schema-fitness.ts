@@ -62,6 +62,8 @@ const MAX_TEXT = 900;
 
 const lsnOf = ({ head }: Store): number => head?.lsn ?? 0;
 const epochOf = ({ head }: Store): number => head?.fence.epoch ?? 0;
+/** A failed takeover of such a pool interrupts nobody, and tells as much as a trial. */
+const isNew = (store: Store): boolean => store.schema.length === 0 && lsnOf(store) === 0;
 
 export class SchemaFitness {
   readonly #options: SchemaFitnessOptions;
@@ -115,6 +117,8 @@ export class SchemaFitness {
         store.rehearse(missing);
         return this.#remember(store, null);
       }
+      // Hosts would start three processes for each new pool, while one of them already runs the same entries.
+      if (!isKnown && isNew(store)) return this.#remember(store, null);
       const ids = idsIn(missing)
         .join(", ")
         .slice(0, MAX_TEXT / 2);

@@ -18,7 +18,7 @@ import { CopyFolder } from "./machine.ts";
 
 /** Fills a table, so that it may take long even without rows. */
 const SCHEMA: readonly SchemaEntry[] = [
-  { id: "more", sql: "create table more (id integer primary key); insert into more values (1)" },
+  { id: "more", sql: "create table more (id integer primary key); insert into more select 1" },
 ];
 const REFUSED = new HotspareError("HS_SCHEMA_REFUSED", { id: "more", reason: "UNIQUE constraint failed" });
 const FULL = new HotspareError("HS_DATA_UNSUITABLE", { directory: "/data", reason: "9 MiB are free" });
@@ -48,6 +48,8 @@ const start: StartSchemaProcess = ({ onProgress }) => {
 beforeEach(() => {
   folder = new CopyFolder();
   store = openStore({ file: join(folder.path, "state.db"), pool: POOL, walCheckpointer: "caller" });
+  // The pool has served with an earlier entry.
+  vi.spyOn(store, "schema", "get").mockReturnValue(["first"]);
   clock = new HandClock();
   const vault = { space: async () => ({ freeBytes: 1e9, freeInodes: 1e6 }) };
   room = new EntryRoom({ id: POOL, vault, clock, onChange: () => undefined });
@@ -73,6 +75,19 @@ test("a standby is ready only after the first trial of its schema entries, and r
   asked[1]?.resolve(DONE);
   await settled();
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
+});
+
+test("a host tries the entries of a new pool only after they have failed at its takeover", async () => {
+  vi.spyOn(store, "schema", "get").mockReturnValue([]);
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  expect([fitness.judge(store), fitness.untried, asked.length]).toEqual([null, null, 0]);
+  fitness.begins();
+  fitness.failed(store, REFUSED);
+  await clock.pass(60_000);
+  expect([fitness.judge(store), asked.length]).toEqual([expect.stringContaining("UNIQUE constraint"), 1]);
+  asked[0]?.resolve(DONE);
+  await settled();
+  expect(fitness.judge(store)).toBeNull();
 });
 
 test("a standby repeats a good trial only when the pool has a new commit", async () => {
@@ -224,6 +239,19 @@ test("a definition needs a process of its own only if the state is not small", (
   expect(work.next()).not.toHaveProperty("begin");
   vi.spyOn(store, "imageBytes", "get").mockReturnValue(9 * 1024 * 1024);
   expect(work.next()).toHaveProperty("begin");
+});
+
+test.each([
+  ["insert into more values (1), (2)", false],
+  ["REPLACE INTO more (id) VALUES (unixepoch())", false],
+  ["insert into more values ((select max(id) from more))", true],
+  ["insert into more values (length(zeroblob(1e9)))", true],
+  [`insert into more values ${"(null),".repeat(10_000)} (null)`, true],
+  ["update more set id = id + 1", true],
+])("on a small state only an entry that may write much needs a process of its own: case %#", (statement, isLong) => {
+  const schema = [{ id: "more", sql: `create table more (id integer primary key); ${statement}` }];
+  const work = new SchemaWork({ id: POOL, schema, store: () => store, start, room, clock });
+  expect(work.next()?.begin !== undefined).toBe(isLong);
 });
 
 test("a schema entry of several records keeps its name and its start", async () => {

@@ -59,7 +59,7 @@ test("a host that opens a new pool runs its schema entries without a trial besid
   });
   await until(() => asked.includes("run"));
   await until(() => (report(a).work?.forMs ?? 0) >= 1000);
-  expect([asked, report(a).untried]).toEqual([["try", "run"], undefined]);
+  expect([asked, report(a).untried]).toEqual([["run"], undefined]);
   await a.stop();
 });
 
