@@ -74,10 +74,9 @@ export async function watchFiles(
     cancelSearch();
     cancelSearch = clock.after(WRITTEN_MS, () => void (over.signal.aborted || imported.add(findImported())));
   };
-  const imported = watch([file, ...entries.flatMap(lockFilesOf), ...findImported()], { ignoreInitial: true }).on(
-    "all",
-    (_, path) => edited(path),
-  );
+  const beside = entries.flatMap((entry) => [...nearest(entry, LOCK_FILES), ...nearest(entry, [".env"])]);
+  const imported = watch([file, ...beside, ...findImported()], { ignoreInitial: true });
+  imported.on("all", (_, path) => edited(path));
   const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);
   const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
@@ -109,11 +108,11 @@ export async function watchFiles(
   };
 }
 
-/** Returns the lock files of the nearest folder that has any. Only for applications: an existing server may install packages at each start. */
-function lockFilesOf(path: string): readonly string[] {
+/** Returns those files of the nearest folder that has any. Only for applications: an existing server may write them at each start. */
+function nearest(path: string, names: readonly string[]): readonly string[] {
   const folder = dirname(path);
-  const found = LOCK_FILES.map((name) => join(folder, name)).filter((lock) => existsSync(lock));
-  return found.length > 0 || folder === path ? found : lockFilesOf(folder);
+  const found = names.map((name) => join(folder, name)).filter((one) => existsSync(one));
+  return found.length > 0 || folder === path ? found : nearest(folder, names);
 }
 
 /** Chokidar tells of only the first change of a file within 50 ms. */

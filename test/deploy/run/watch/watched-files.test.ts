@@ -55,6 +55,7 @@ it.each([
   "common/tax.ts",
   "common/rates.json",
   "shop/index.html",
+  ".env",
   "package-lock.json",
 ])("%s counts because the application loads it, and no file that it only writes", async (name) => {
   const top = mkdtempSync(join(root, "imports-"));
