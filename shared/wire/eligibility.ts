@@ -6,6 +6,7 @@ import type { Config } from "../config/settings/config.ts";
 import { pollMsOf } from "../vault/bucket-url.ts";
 import { entryOf } from "./pool-entry.ts";
 import type { HostReport, PoolReport } from "./reports.ts";
+import { isOnlyStarting } from "./vault-outage.ts";
 import { APPLIES_JOURNAL, type Work } from "./work.ts";
 
 /** An entry of the application's schema that the rows of the pool break, as the reason of a host that cannot take over. */
@@ -126,6 +127,7 @@ export const hangingPools = (pools: readonly (Ticking & { readonly pool: string 
 export function vaultProblemOf(report: HostReport, freshMs: number): string | null {
   const { probe } = report;
   if (probe.ok && probe.ageMs <= freshMs) return null;
+  if (isOnlyStarting(probe)) return "it is starting";
   if (isTooBusyToWrite(report)) return `its main thread has been busy for ${Math.round(report.mainTickAgeMs)} ms`;
   return probe.ok
     ? `it has not written to the vault for ${Math.round(probe.ageMs)} ms`

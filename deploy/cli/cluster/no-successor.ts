@@ -57,8 +57,9 @@ function whyUnable(host: HostStatus, pool: string): string {
   if (offline !== null) return offline;
   if (health !== "up") return reason === null ? `it is ${health}` : `it is ${health}: ${reason}`;
   if (protocol !== null) return protocol;
-  if (vault?.ok === false) return "it cannot write to the vault";
-  const role = roles?.[pool];
+  // A proxy names no problem while the host starts, or after a single late write. Older ones do not say.
+  if (vault?.ok === false && vault.problem !== null) return "it cannot write to the vault";
+  const role = roles?.[pool] ?? (vault?.ok === false ? "offline" : null);
   const problem = [...alarms, ...hanging].find((text) => text.startsWith(`${pool}: `));
   if (problem !== undefined) return problem.slice(pool.length + 2);
   // Here no operator has taken it out.

@@ -10,6 +10,7 @@ import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { brokenProgram, failureText } from "../../../shared/wire/program-report.ts";
 import { releaseOf } from "../../../shared/wire/release-name.ts";
 import { spanText } from "../../../shared/runtime/output/time-text.ts";
+import { isOnlyStarting } from "../../../shared/wire/vault-outage.ts";
 import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { catchUpStatus } from "../node/catch-up.ts";
 import type { PoolForecast } from "../takeover/forecast.ts";
@@ -74,6 +75,7 @@ function clusterObstacle(cluster: KnownCluster): string | null {
   const [first = null] = [
     ...hosts.flatMap(({ host: { id }, report, reason }) => {
       if (report === null) return [`${id} does not answer (${reason})`];
+      if (isOnlyStarting(report.probe)) return [`${id} is starting`];
       if (!report.probe.ok) return [`${id} cannot write to the vault`];
       const lacks = catchUpStatus(config, id, snapshot);
       return lacks === null ? [] : [`${id} is not ready in ${lacks}`];

@@ -64,7 +64,8 @@ const lineOfProxy = ({ health }: Proxy): Line => LINES[health] ?? "unknown";
 
 const lineOfVault = ({ health, vault }: Host): Line => {
   if (health === "down" || health === "unknown" || vault === null) return "unknown";
-  return vault.ok ? "ok" : "bad";
+  if (vault.ok) return "ok";
+  return vault.problem === null ? "unknown" : "bad";
 };
 
 function vaultText({ hosts }: ProxyStatus): string {

@@ -495,6 +495,9 @@ describe("status", () => {
     const text = "no failover is possible now (host-2: it cannot write to the vault)";
     expect(await shown({ able: [] }, told)).toEqual([0, expect.stringContaining(text)]);
     expect((await shown({ able: [] }, {}))[1]).toContain("(host-2: it is down: refused)");
+    const starts = { ...readOnly, roles: {}, vault: { ...readOnly.vault, problem: null } };
+    const starting = { hosts: [hosts[0], { ...hosts[1], ...starts }] };
+    expect((await shown({ able: [] }, starting))[1]).toContain("(host-2: it is starting)");
     const unserved = { state: "waiting", primary: null, epoch: 0, able: [] };
     expect((await shown(unserved, told))[1]).toMatch(/^main +waiting +none .*no host can take it over now \(host-1: /);
     expect((await shown({ ...unserved, awaits: "host-1" }, told))[1]).not.toContain("no host can take it over");

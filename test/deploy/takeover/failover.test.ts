@@ -168,6 +168,11 @@ describe("failover stops with the reason, before it changes anything, if", () =>
     expect((await failover("--to", "host-b", "--yes")).err).toContain("host-b already serves pool main");
   });
 
+  test("the host has only just started, which is no fault of its vault", async () => {
+    nodes.report("host-b", {}, { probe: { ok: false, ageMs: 900, latencyMs: 0, untried: true } });
+    expect((await failover("--to", "host-b", "--yes")).err).toContain("host-b: it is starting");
+  });
+
   test("the host cannot write to the vault", async () => {
     nodes.report("host-b", {}, { probe: { ok: false, ageMs: 9000, latencyMs: 0 } });
     expect((await failover("--to", "host-b", "--yes")).err).toContain("host-b: it cannot write to the vault");
