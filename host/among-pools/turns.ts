@@ -16,6 +16,8 @@ export interface TurnLimits {
   readonly atOnce: number;
   /** One more pool begins after each such time, also without a free turn. So long work holds up no other pool for long. */
   readonly gapMs: number;
+  /** Whether each pool beyond `atOnce` adds another `gapMs`. On a busy machine all work is long, and more of it makes it longer. */
+  readonly widens?: true;
   /** Each pool begins within this time. */
   readonly maxWaitMs: number;
 }
@@ -31,7 +33,7 @@ export const HANDOVERS: TurnLimits = { atOnce: 4, gapMs: 1000, maxWaitMs: 60_000
 /** Each trial starts a process, and copies a state to the disk that all pools share. */
 export const TRIALS: TurnLimits = { atOnce: 1, gapMs: 20_000, maxWaitMs: Number.POSITIVE_INFINITY };
 /** Each starts a process, and requests wait meanwhile. One after the other, the first pools are served long before the last. */
-export const ENTRIES: TurnLimits = { atOnce: 2, gapMs: 3000, maxWaitMs: Number.POSITIVE_INFINITY };
+export const ENTRIES: TurnLimits = { atOnce: 2, gapMs: 3000, widens: true, maxWaitMs: Number.POSITIVE_INFINITY };
 
 /** By how much turns may delay a host that leaves this many pools. */
 export const longestTurnWaitMs = (pools: number): number =>
@@ -81,7 +83,9 @@ export class PoolTurns implements Turns {
 
   #gapMs(): number {
     const leftMs = Math.min(...this.#waiting.map(({ dueMs }) => dueMs)) - this.#clock.monotonicMs();
-    return Math.min(this.#limits.gapMs, Math.max(0, Math.floor(leftMs / this.#waiting.length)));
+    const { gapMs, widens, atOnce } = this.#limits;
+    const gaps = widens ? this.#running - atOnce + 1 : 1;
+    return Math.min(gaps * gapMs, Math.max(0, Math.floor(leftMs / this.#waiting.length)));
   }
 
   #beginNext(): void {

@@ -1,6 +1,6 @@
 /** A host hands its pools over a few at a time. */
 import { expect, test } from "vitest";
-import { HANDOVERS, PoolTurns, longestTurnWaitMs } from "../../../host/among-pools/turns.ts";
+import { ENTRIES, HANDOVERS, PoolTurns, longestTurnWaitMs } from "../../../host/among-pools/turns.ts";
 import { HandClock } from "../replica/hand-clock.ts";
 
 /** The pools with higher numbers have newer commits. */
@@ -44,3 +44,19 @@ test.each([10, 64, 500])(
     await ended;
   },
 );
+
+test("schema entries that a busy machine stretches to 30 s do not pile up", async () => {
+  const hand = new HandClock();
+  const entries = new PoolTurns(ENTRIES, hand);
+  let [running, most] = [0, 0];
+  const run = async (): Promise<void> => {
+    running += 1;
+    most = Math.max(most, running);
+    await new Promise<void>((resolve) => hand.after(30_000, resolve));
+    running -= 1;
+  };
+  for (let pool = 0; pool < 50; pool += 1) void entries.run(0, run);
+  for (let second = 0; second < 300; second += 1) await hand.pass(1000);
+  expect(most).toBeGreaterThan(ENTRIES.atOnce);
+  expect(most).toBeLessThanOrEqual(6);
+});
