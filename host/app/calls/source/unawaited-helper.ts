@@ -1,7 +1,8 @@
 /**
  * Finds a route that takes the promise of an `async` function for its result. No error shows that: a promise passes each
- * test, and its fields are `undefined`. It knows only the functions in the file of the route, and in doubt finds nothing.
+ * test, and its fields are `undefined`. It knows the functions that the file of the route defines or imports, and in doubt finds nothing.
  */
+import { importedNames } from "./imported-functions.ts";
 import type { MissedValue } from "./missed-value.ts";
 import { aroundCall, sourceAt } from "./source-text.ts";
 
@@ -13,11 +14,16 @@ const FIELD = String.raw`\??\.(?!then\b|catch\b|finally\b)\w`;
 export function unawaitedHelper(place: string): MissedValue | null {
   const [before, behind, route] = aroundCall(place);
   const code = `${before}${route}${behind}`;
-  for (const [, declared, assigned] of code.matchAll(ASYNC)) {
+  const definitions = (name: string): number =>
+    code.match(new RegExp(String.raw`\b(?:function|const|let|var) ${name}\b(?!\s*=\s*require\()`, "g"))?.length ?? 0;
+  const own = [...code.matchAll(ASYNC)].map(([, declared, assigned]) => {
     const name = declared ?? assigned ?? "";
+    return { name, isAsync: () => definitions(name) === 1 };
+  });
+  const imported = importedNames(place, route).filter(({ name }) => definitions(name) === 0);
+  for (const { name, isAsync } of [...own, ...imported]) {
     const at = misusedAt(name, route);
-    if (at === null || code.match(new RegExp(String.raw`\b(?:function|const|let|var) ${name}\b`, "g"))?.length !== 1)
-      continue;
+    if (at === null || !isAsync()) continue;
     const line = sourceAt(place)
       .slice(0, before.length + at)
       .split("\n").length;

@@ -88,6 +88,30 @@ it.each([
 });
 
 it.each([
+  ['import { isFree } from "./FILE.js";', "isFree", "export async function isFree() {}", true],
+  ['import {\n  type Seat,\n  isFree as ok,\n} from "./FILE.js";', "ok", "export const isFree = async () => 1;", true],
+  ['import * as seats from "./FILE.js";', "seats.isFree", "async function isFree() {}\nexport { isFree };", true],
+  ['import isFree from "./FILE.js";', "isFree", "export default async function () {}", true],
+  ['const { isFree } = require("./FILE");', "isFree", "exports.isFree = async () => 1;", true],
+  ['const seats = require("./FILE");', "seats.isFree", "module.exports.isFree = async () => 1;", true],
+  ['import { isFree } from "./FILE.js";', "isFree", "export function isFree() {}\nasync function isFreed() {}", false],
+  ['import { isFree } from "./FILE.js";', "await isFree", "export async function isFree() {}", false],
+  [
+    'import { isFree } from "./FILE.js";\n{ const isFree = () => 1;',
+    "isFree",
+    "export async function isFree() {}",
+    false,
+  ],
+  ['import { isFree } from "./gone.js";', "isFree", "export async function isFree() {}", false],
+])("after `%s` the host judges a test of %s by the other file `%s`: %s", (head, call, other, isNamed) => {
+  const [file, helper] = [join(folder, `route-${(files += 1)}.js`), `helper-${files}`];
+  writeFileSync(join(folder, `${helper}.js`), other);
+  writeFileSync(file, `${head.replace("FILE", helper)}\napp.get("/", async () => {\nif (!${call}(1)) return 409;\n});`);
+  const line = head.split("\n").length + 1;
+  expect(unawaitedHelper(`${file}:${line}:5`)?.place ?? null).toBe(isNamed ? `${file}:${line + 1}` : null);
+});
+
+it.each([
   ["on one line", ["app.post('/a', async (r) => { const { value } = await pool.write(r, f); return value; });"]],
   ["before a variable of the same name", ["const { value } = await pool.write(r, f);", "const { value } = r.body;"]],
 ])("the result of a write ends with its route %s", (_, lines) => {
