@@ -6,6 +6,7 @@ import { MISSING_JOB_TABLE, NO_JOB_TABLES } from "../jobs/tables/job-tables.ts";
 import type { Pool, Seen } from "../pool.ts";
 import { writeText } from "./worker-call-text.ts";
 import type { WorkerCall } from "./worker-messages.ts";
+import type { WorkerNumbers } from "./worker-numbers.ts";
 import type { Db, Row } from "../../store/sqlite/db.ts";
 
 /** Approximate maximum size of the rows of one read; the host holds them until the worker has received them. */
@@ -13,19 +14,28 @@ const MAX_READ_BYTES = 8 * 1024 * 1024;
 const VALUE_BYTES = 8;
 
 /** @param maxLetters limit of the rows as text; a write with more of them changes nothing. `null`: none. */
-export const handleWorkerCall: typeof runCall = (pool, call, maxLetters) =>
-  runCall(pool, call, maxLetters).catch((error: unknown) => {
+export const handleWorkerCall: typeof runCall = (pool, call, maxLetters, numbers) =>
+  runCall(pool, call, maxLetters, numbers).catch((error: unknown) => {
     if (error instanceof Error && MISSING_JOB_TABLE.test(error.message)) error.message += `: ${NO_JOB_TABLES}`;
     throw error;
   });
 
-function runCall(pool: Pick<Pool, "read" | "write">, call: WorkerCall, maxLetters: number | null): Promise<unknown> {
+function runCall(
+  pool: Pick<Pool, "read" | "write">,
+  call: WorkerCall,
+  maxLetters: number | null,
+  numbers?: WorkerNumbers,
+): Promise<unknown> {
   const { queries } = call;
   if (call.type === "read")
     return pool.read(call.consistency, (db, seen) => checked(readAll(db, queries, seen), maxLetters));
   return pool.write(call.key, (db, commit) =>
     checked(
-      queries.map((query) => runInCommit(db, query, commit)),
+      queries.map((query) => {
+        const rows = runInCommit(db, query, commit);
+        numbers?.look(query, db);
+        return rows;
+      }),
       maxLetters,
     ),
   );

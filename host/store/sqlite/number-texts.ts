@@ -6,7 +6,8 @@ import type { Db, Values } from "./db.ts";
 import { foldName, quoteName, withoutComments } from "./sql-tokens.ts";
 
 interface Target {
-  readonly column: string;
+  /** A number is the position in an insert that names no columns. */
+  readonly column: string | number;
   /** The name of the value, such as `:id`, or its index among those for `?`. */
   readonly place: string | number;
 }
@@ -15,7 +16,7 @@ interface Target {
 const KEPT = 1000;
 const KEPT_CHARACTERS = 8192;
 
-const INSERT = /^\s*(?:insert(?:\s+or\s+\w+)?|replace)\s+into\s+(\w+)\s*\(([^()]*)\)\s*values\s*\(/i;
+const INSERT = /^\s*(?:insert(?:\s+or\s+\w+)?|replace)\s+into\s+(\w+)\b\s*(?:\(([^()]*)\)\s*)?values\s*\(/i;
 const UPDATE = /^\s*update(?:\s+or\s+\w+)?\s+(\w+)\s+set\b/i;
 const PLACE = /^(?:\?|[:@$]\w+)$/;
 
@@ -44,7 +45,10 @@ export class NumberTexts {
     const [table, targets] = assignmentsIn(sql);
     const columns = targets.length === 0 ? [] : db.prepare(`pragma table_xinfo(${quoteName(table)})`).all();
     const texts = columns.filter(({ type }) => isText(String(type))).map(({ name }) => foldName(String(name)));
-    const found = targets.filter(({ column }) => texts.includes(foldName(column)));
+    const stored = columns.filter(({ hidden }) => hidden === 0).map(({ name }) => String(name));
+    const found = targets
+      .map(({ column, place }) => ({ column: typeof column === "number" ? (stored[column] ?? "") : column, place }))
+      .filter(({ column }) => texts.includes(foldName(column)));
     this.#targets.set(sql, found);
     return found;
   }
@@ -61,10 +65,10 @@ function assignmentsIn(sql: string): readonly [table: string, targets: readonly 
   if (head === undefined || /\?\d|["`[]/.test(bare)) return ["", []];
   let index = 0;
   const targets = itemsOf(bare.slice(head.length)).flatMap((item, at): Target[] => {
-    const [column = "", value = ""] = names === undefined ? item.split(/=(.*)/s) : [names.split(",")[at], item];
+    const [name, value = ""] = INSERT.test(head) ? [names?.split(",")[at], item] : item.split(/=(.*)/s);
     const place = value.trim() === "?" ? index : value.trim();
     index += item.split("?").length - 1;
-    return PLACE.test(value.trim()) ? [{ column: column.trim(), place }] : [];
+    return PLACE.test(value.trim()) ? [{ column: name?.trim() ?? at, place }] : [];
   });
   return [table, targets];
 }

@@ -17,6 +17,8 @@ test.each<readonly [string, Values, boolean]>([
   ["insert into t (zip, n) values (:zip, ?)", [{ ":zip": "x" }, 2], false],
   ["insert into t (zip) values (cast(? as integer))", [5], false],
   ["insert into t (zip, n) values (?2, ?1)", [5, "x"], false],
+  ["insert into t values (?,?,?)", [1, 2, "x"], true],
+  ["insert into t values (?, ?, ?)", [1, "2", "x"], false],
   ["update t set n = coalesce(?, n), zip = ? where n = ?", [1, 2, 0], true],
   ["update t set zip = ? where n = ?", ["x", 0], false],
   ["update t set n = zip = ?", [5], false],

@@ -1,7 +1,10 @@
 import { readFileSync } from "node:fs";
-import { expect, it, vi } from "vitest";
+import { DatabaseSync } from "node:sqlite";
+import { expect, it, onTestFinished, vi } from "vitest";
 import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
+import { WorkerNumbers } from "../../../../host/app/workers/worker-numbers.ts";
+import type { Log } from "../../../../shared/log.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
 import { nearestPlace } from "../../../../shared/runtime/application-place.ts";
 
@@ -52,6 +55,23 @@ it("a worker with jobs learns that its application lacks jobTables", async () =>
   await expect(handleWorkerCall({ read: fail, write: fail }, call, null)).rejects.toThrow(
     "Add jobTables to its schema",
   );
+});
+
+it("the host logs once that a statement of a job writes a number into a text column", async () => {
+  const database = new DatabaseSync(":memory:");
+  onTestFinished(() => database.close());
+  database.exec("create table audit (what text)");
+  const pool = { write: async (_: unknown, run: (db: unknown, commit: object) => unknown) => run(database, {}) };
+  const warn = vi.fn<Log["warn"]>();
+  const queries = [
+    ["insert into audit values (?)", "15"],
+    ["insert into audit values (?)", 16],
+    ["insert into audit values (?)", 17],
+  ] as const;
+  await handleWorkerCall(pool as never, { type: "write", key: null, queries }, null, new WorkerNumbers({ warn }));
+  expect(warn.mock.calls.map(([fields]) => fields)).toEqual([
+    { reason: expect.stringMatching(/insert into audit.*column what stores 5 as '5.0'/) },
+  ]);
 });
 
 it("the stack of a statement that the host refuses leads to the line of the worker", async () => {
