@@ -3,7 +3,7 @@
  * `export` are ES modules there too, whatever the nearest `package.json` says. A syntax error names file and line.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -19,6 +19,7 @@ const COMMON_JS = /\bmodule\.exports\b|^exports\.[\w$]+\s*=/m;
 /** Without a format Node.js would find the right one, but warn that `package.json` has no type. */
 const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs-typescript", "typescript"]);
 const BESIDE = ". Put the application below the folder in which Hotspare is installed; see docs/install.md";
+const DENIED = ". The user of the host may not enter a folder on that path: correct its owner or mode";
 const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$/;
 const AS_TYPE = ". If that is a type, write `type` before its name in the import";
 const MISSING_MODULE = /^Cannot find (?:module|package) '(.+)' imported from (\/.+\.[cm]?[jt]s)$/;
@@ -48,10 +49,22 @@ export function explainImport(error: unknown): unknown {
   const meant = meantFile(error);
   if (meant !== null && error instanceof Error)
     error.message += `. An import needs the whole name of its file: ${meant}`;
+  if (error instanceof Error && isDenied(error.message)) error.message += DENIED;
   if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
   if (error instanceof SyntaxError && MISSING_NAME.test(error.message)) error.message += AS_TYPE;
   const place = error instanceof SyntaxError ? placeOf(error) : null;
   return place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
+}
+
+/** Node.js calls a file missing also if it may not look for it. */
+function isDenied(message: string): boolean {
+  const [, path] = /^Cannot find module '(\/.+?)'/.exec(message) ?? [];
+  try {
+    if (path !== undefined) statSync(path);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EACCES";
+  }
 }
 
 /** Node.js names only the file that imports. Returns `:` and the line; empty if it is in doubt. */

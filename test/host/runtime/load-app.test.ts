@@ -21,10 +21,11 @@ function file(name: string, text: string): string {
 }
 
 /** Vitest would transform the applications. Returns "loaded" or the error for each. */
-async function loadInNode(paths: readonly string[]): Promise<unknown> {
+async function loadInNode(paths: readonly string[], before = ""): Promise<unknown> {
   const program = `import { loadApp } from ${JSON.stringify(join(root, "host/runtime/load-app.ts"))};
     const load = (path) => loadApp(path, "/").then(() => "loaded", (error) => error.message);
     const found = [];
+    ${before}
     for (const path of ${JSON.stringify(paths)}) found.push(await load(path));
     console.log(JSON.stringify(found));`;
   const { stdout, stderr } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", program]);
@@ -64,6 +65,17 @@ describe("loading an application", () => {
       expect.stringContaining("whole name of its file: lib/index.js"),
       expect.stringMatching(/app3\.ts:1(?!.*whole name)/),
     ]);
+  });
+
+  it("does not only call a module missing whose folder the host may not enter", async () => {
+    file("routes/loans.js", "export const a = 1;");
+    const app = file("app.js", 'import { a } from "./routes/loans.js"; export default () => a;');
+    chmodSync(folder, 0o755);
+    chmodSync(join(folder, "routes"), 0o000);
+    // Root may enter each folder.
+    const found = await loadInNode([app], "if (process.getuid() === 0) process.setuid(65534);");
+    chmodSync(join(folder, "routes"), 0o755);
+    expect(found).toEqual([expect.stringContaining("may not enter a folder on that path")]);
   });
 
   it("names the line that imports JSON without its attribute", async () => {
