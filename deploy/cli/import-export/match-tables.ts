@@ -46,6 +46,11 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
   const [ordinary, virtual] = [source.tables("table"), source.tables("virtual")];
   const wanted = ordinary.filter((name) => !without.includes(name));
   const own = stateTables(state, "table");
+  // Advice to leave each table out would import nothing.
+  if (own.length === 0 && wanted.length > 0)
+    throw source.refusal(
+      `the application has no table ${wanted.join(", ")}, nor any other. Write \`export const schema\` with what --schema prints`,
+    );
   const problems: string[] = [];
   const derived = virtual.filter((name) => !without.includes(name));
   const ownDerived = stateTables(state, "virtual");

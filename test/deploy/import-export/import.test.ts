@@ -375,6 +375,7 @@ describe("hotspare import refuses", () => {
       strict,
       "the application has no table u. Leave it out with --without u",
     ],
+    ["an application without tables", loose, "select 1", "no table t, nor any other. Write `export const schema`"],
     [
       "a virtual table",
       `${loose}; create virtual table f using fts5 (a)`,
