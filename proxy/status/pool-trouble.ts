@@ -7,6 +7,7 @@ import { poolReportOf, worksElsewhere, type PoolView } from "../core/failover/po
 import { judgePrimary } from "../core/failover/primary-opinion.ts";
 import { poolInputs } from "../core/failover/takeover-permission.ts";
 import { peerOpinionsOf, type ProxyState, type Rules } from "../core/step.ts";
+import { causeText } from "./cause-text.ts";
 
 export const SERVED_LAST = "served it last";
 export const STILL_OPENED = "hosts are still opening it";
@@ -44,11 +45,12 @@ export function poolTrouble(
     return { text: `${fence.owner} ${STILL_WORKS}`, awaits: null };
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
+  const cause = incident.cause.startsWith("not serving: ") ? causeText(incident.cause, "its host") : incident.cause;
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
   const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view, state)}` : "";
   const lacks = able ? "which is enough for a takeover" : "but no host can take over now";
   const outlook = inFavour < needed ? `and a takeover needs ${needed}` : lacks;
-  return { text: `${incident.cause}: ${agree}, ${outlook}${last}`, awaits: null };
+  return { text: `${cause}: ${agree}, ${outlook}${last}`, awaits: null };
 }
 
 /** A host opens few pools at a time, so the last of many new ones waits long. One that lacks its vault opens none. */

@@ -85,6 +85,15 @@ test("the status names the missing host, and no missing votes, where enough prox
   expect(statusOf(world).pools[0]?.trouble).toMatch(/1 proxy agrees, but no host can take over now/);
 });
 
+test("the status says in words that the host of a pool answers, but does not serve it", () => {
+  const world = new World().atWork();
+  for (let at = 0; at < 12_000; at += 250) {
+    world.after(250);
+    for (const host of [A, B, C]) world.heard(host, report(host, { fence: fence(A, 1), unfit: "an older schema" }));
+  }
+  expect(statusOf(world).pools[0]?.trouble).toMatch(/^its host has stopped serving it: /);
+});
+
 test("the status does not say that a host served a pool which it only began to take over", () => {
   const world = new World().atWork();
   for (const newest of [fence(A, 1), fence(B, 2)])
