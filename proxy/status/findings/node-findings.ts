@@ -30,6 +30,8 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
     const { quarantined = null, configProblem = null, protocol = null } = node;
     const { alarms = [], hanging = [] }: Partial<HostStatus> = node;
     const own = alarms.filter((text) => !isExplained(text));
+    // A deposed primary that is cut off may still report the same files.
+    const first = own.filter((text) => status.hosts.find((host) => host.alarms.includes(text))?.id === node.id);
     const wrong = nodeRemarks({ quarantined, configProblem, protocol, hanging, alarms: own });
     return wrong.length === 0
       ? []
@@ -41,7 +43,7 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
               ...nodeLines(node),
               ...roomLines(node.id, own),
               ...historyLines(node.id, own),
-              ...lostFileLines(own),
+              ...lostFileLines(first),
             ],
           },
         ];
