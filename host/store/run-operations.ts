@@ -106,7 +106,7 @@ function runNew(
       changes = judged(entry, () => runWholeEntry(connection, view, entry.sql));
     }
     roomBytes -= bytesOf(changes);
-    published.push(...changes);
+    for (const change of changes) published.push(change);
     lastId = entry.id;
     for (const flaw of flawsOf(view)) causes.set(flaw, causes.get(flaw) ?? entry.id);
   }

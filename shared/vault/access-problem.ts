@@ -127,7 +127,7 @@ function problemWithin(
       const cure = found.uid === user.uid ? "chmod -R u+rwX" : `chown -R ${idsOf(user)}`;
       return `${owned(path, found, user, who)}${CURE}${cure} ${quoted(folder)}`;
     }
-    if (found.isDirectory()) left.push(...readdirSync(path).map((name) => join(path, name)));
+    if (found.isDirectory()) for (const name of readdirSync(path)) left.push(join(path, name));
   }
   return null;
 }

@@ -34,7 +34,8 @@ export function orderChanges(changeset: Uint8Array, { tables, connection, maxByt
   });
   if (!sections.some((section) => isEntangled(section, tables))) return changeset;
   const bytes = Buffer.from(changeset.buffer, changeset.byteOffset, changeset.byteLength);
-  const ordered: Uint8Array[] = [];
+  // A list for each table, because `push(...parts)` overflows the stack from some 120,000 rows on.
+  const ordered: (readonly Uint8Array[])[] = [];
   let length = 0;
   for (const section of sections) {
     const table = tables.get(section[0]?.table.name ?? "");
@@ -42,9 +43,9 @@ export function orderChanges(changeset: Uint8Array, { tables, connection, maxByt
       table && isEntangled(section, tables) ? orderSection(section, bytes, table, connection) : [allOf(section, bytes)];
     length += parts.reduce((sum, part) => sum + part.byteLength, 0);
     if (length > maxBytes) return changeset;
-    ordered.push(...parts);
+    ordered.push(parts);
   }
-  return Buffer.concat(ordered);
+  return Buffer.concat(ordered.flat());
 }
 
 /**

@@ -37,6 +37,12 @@ describe("a standby applies rows that exchange unique values", () => {
     expectSame(replicas);
   });
 
+  it("when one write changes more rows than a call can have arguments", () => {
+    using replicas = holding(TWO, numbered(150_000));
+    valueOf(replicas.write((db) => db.exec("update t set text = upper(text)")));
+    expectSame(replicas);
+  });
+
   it("when a table is written again in another order", () => {
     using replicas = holding(TWO, numbered(20_000));
     valueOf(
