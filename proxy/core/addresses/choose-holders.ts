@@ -131,8 +131,9 @@ function mayKeep(holder: Member, address: string, members: readonly Member[]): b
 function leads(member: Member, holder: Member, by: "routed" | "serving"): boolean {
   if (holder.fitness[by] !== false || member.fitness[by] !== true) return false;
   const forMs = (one: Member): number => (by === "routed" ? one.routedForMs : one.servingForMs);
-  const mayBeLate = holder.fitness.overloaded === true || forMs(holder) - forMs(member) >= READY_MS;
-  const leadMs = mayBeLate ? RECOVERY_MS : UNROUTED_MS;
+  // Such a machine also takes a living host for dead, which the other proxies never lose.
+  if (holder.fitness.overloaded === true) return Math.min(forMs(holder), forMs(member)) >= RECOVERY_MS;
+  const leadMs = forMs(holder) - forMs(member) >= READY_MS ? RECOVERY_MS : UNROUTED_MS;
   return forMs(holder) >= UNROUTED_MS && forMs(member) >= leadMs;
 }
 

@@ -69,6 +69,17 @@ it("a holder on an overloaded machine keeps the address through a stall of two s
 });
 
 it.each([
+  [7000, FIRST],
+  [9000, SECOND],
+])("an overloaded holder that alone misses the primary for %i ms leaves the address at %s", (missedMs, holder) => {
+  const world = Object.assign(settled(), { overloaded: true });
+  world.run(20_000);
+  world.change(FIRST, { routed: false });
+  world.run(missedMs);
+  expect(world.layout()).toEqual([[holder]]);
+});
+
+it.each([
   [4000, FIRST],
   [9000, SECOND],
 ])(
