@@ -15,7 +15,8 @@ type Advice = (problem: AddressProblem) => string;
 const ADVICE: readonly (readonly [reason: RegExp, advice: Advice])[] = [
   [
     /^the address helper does not answer/,
-    ({ proxy }) => `start the helper on that machine again: systemctl restart hotspare-addresses@${proxy}`,
+    ({ proxy }) =>
+      `install the unit of the helper on that machine if it is missing (docs/addresses.md), and start it: systemctl restart hotspare-addresses@${proxy}`,
   ],
   [
     /^this machine has no interface/,
