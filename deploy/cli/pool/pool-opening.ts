@@ -1,4 +1,5 @@
 /** Reports how far hosts are with opening a pool, from their own reports. Pure. */
+import { ENTRY_FAILED } from "../../../shared/wire/eligibility.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { poolExclusionReason } from "../../../shared/formats/revisions/decisions.ts";
 import { poolEntryIn, type ClusterSnapshot } from "../cluster/cluster-client.ts";
@@ -21,8 +22,10 @@ export function unopened({ hosts, decisions }: ClusterSnapshot, pool: PoolId): s
 export const failedOpenings = ({ hosts }: ClusterSnapshot, pool: PoolId): readonly FailedOpening[] =>
   hosts.flatMap(({ host, report }) => {
     const entry = report && poolEntryIn(report, pool);
-    if (!entry?.alarm || entry.serving) return [];
-    return [{ host: host.id, reason: entry.unfit ?? entry.alarm }];
+    if (!entry || entry.serving) return [];
+    // A refused schema entry raises no alarm, because the host still follows.
+    const hasFailed = entry.alarm !== null || ENTRY_FAILED.test(entry.unfit ?? "");
+    return hasFailed ? [{ host: host.id, reason: entry.unfit ?? entry.alarm ?? "" }] : [];
   });
 
 /** Returns whether no reachable host can serve the pool at present. */

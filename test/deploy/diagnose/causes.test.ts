@@ -217,6 +217,17 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^start one host with the application from before that entry/,
   ],
   [
+    "the first schema entry of a new pool fails on all hosts",
+    {
+      hosts: [primary, standby].map((host) => ({
+        ...host,
+        report: report({}, { lsn: 0, unfit: "Cannot apply the schema entry a: syntax error" }),
+      })),
+    },
+    /Cannot apply the schema entry a: syntax/,
+    /^correct that entry on each machine/,
+  ],
+  [
     "the only host with the new application is offline",
     {
       hosts: [primary, standby].map((host) => ({

@@ -94,6 +94,15 @@ describe("pool add", () => {
     expect(none.err).toContain("host-a: no module; host-b: no module; host-c: no module");
   });
 
+  test("ends with an inactive pool as soon as its schema has failed on all hosts", async () => {
+    nodes.decided = () => {
+      owners["search"] = null;
+      report({ search: { unfit: "Cannot apply the schema entry a: syntax error" } });
+    };
+    const { code, err } = await pool(...NEW);
+    expect([code, err]).toEqual([69, expect.stringMatching(/syntax error.*HS_POOL_UNSERVED/)]);
+  });
+
   test("waits until each host that answers has said whether it can serve the pool", async () => {
     nodes.decided = () => {
       owners["search"] = "host-b";

@@ -313,6 +313,8 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
 ];
 const FORMER_APP =
   "start one host with the application from before that entry, or bring one back with hotspare node online: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
+const FIRST_ENTRY =
+  "correct that entry on each machine, and restart the hosts one after the other. The pool has no data yet";
 const TRIES_AGAIN = "remove that reason; the host needs no restart, and can take over again after its pause";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
@@ -332,7 +334,8 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const known = CURES.find(({ unfit: words }) => words.test(unfit));
   const isServed = reportedPools(facts).some((one) => one.pool === pool && (one.serving || one.role === "taking-over"));
   // Only a host that serves can change the rows. One that takes over may be running a long entry.
-  if (known?.unfit === ENTRY_FAILED && !isServed) return FORMER_APP;
+  const isNew = reportedPools(facts).every((one) => one.pool !== pool || one.lsn === 0);
+  if (known?.unfit === ENTRY_FAILED && !isServed) return isNew ? FIRST_ENTRY : FORMER_APP;
   const isEdited = reportedPools(facts).some((one) => one.pool === pool && TEXT_CHANGED.test(one.unfit ?? ""));
   // The newer application would not help this host either.
   if (known?.unfit === ENTRY_UNKNOWN && isEdited)
