@@ -63,6 +63,8 @@ export interface Plan {
   readonly agreed?: Readonly<Record<string, string>>;
   /** Whether it was done before, so that there is nothing to ask. */
   readonly isDone?: boolean;
+  /** Follows the effects of `--dry-run`. The page has its button for that. */
+  readonly remark?: string;
   /** What `--dry-run` prints. Default: the effects, on standard error. */
   readonly dryRun?: { readonly text: string; readonly result: object };
 }
@@ -167,10 +169,10 @@ export function operationCommand<Options>(operation: CommandOperation<Options>):
   };
 }
 
-function showPlan({ effects, dryRun }: Plan, { options, context }: Pick<Order, "options" | "context">): void {
+function showPlan({ effects, remark, dryRun }: Plan, { options, context }: Pick<Order, "options" | "context">): void {
   if (options.json) return context.print(JSON.stringify(dryRun?.result ?? { effects }));
   if (dryRun !== undefined) return context.print(dryRun.text);
-  for (const line of [...effects, UNCHANGED]) context.warn(line);
+  for (const line of [...effects, ...(remark === undefined ? [] : [remark]), UNCHANGED]) context.warn(line);
 }
 
 async function isAgreed({ question, effects, isDone }: Plan, options: YesOption, context: CommandContext) {

@@ -54,6 +54,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
       ],
       button: isProxy ? `Take ${id} offline` : `Stop the service, and take ${id} offline`,
       agreed: { last: "true" },
+      ...(order.options.last !== true && { remark: "Without --last the command is refused." }),
     };
   },
   run: async (given) => {

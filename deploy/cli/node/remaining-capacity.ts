@@ -2,6 +2,7 @@
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { exclusionReason, notInPoolReason } from "../../../shared/formats/revisions/decisions.ts";
+import { ENTRY_FAILED } from "../../../shared/wire/eligibility.ts";
 import { enteringIn, findServing, poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { rankHosts } from "../cluster/rank-hosts.ts";
 import { lateEntries } from "../takeover/late-entries.ts";
@@ -54,14 +55,15 @@ function lackingFor(
   const serving = findServing(snapshot, pool)?.host.id ?? null;
   // Another primary that continues to serve is enough.
   if (serving !== null && serving !== node) return null;
-  // The pool loses nothing with a host that cannot load its application.
-  if (serving === null && poolEntryAt(snapshot, node, pool)?.alarm?.startsWith("HS_APP_") === true) return null;
+  // The pool loses nothing with a host that cannot load its application, or apply its schema.
+  const { alarm = null, unfit = null } = poolEntryAt(snapshot, node, pool) ?? {};
+  if (serving === null && (alarm?.startsWith("HS_APP_") === true || ENTRY_FAILED.test(unfit ?? ""))) return null;
   // Until the entries have run, hosts with the former application call themselves fit.
   const entering = enteringIn(snapshot, pool);
   if (entering?.startsWith(`${node} `) === true)
     return `${entering} in pool ${pool}, and only afterwards is it known which hosts could follow`;
   const others = rankHosts(config, pool, { snapshot, except: node });
-  if (others.some(({ unfit }) => unfit === null)) return null;
-  const reasons = others.map(({ host, unfit }) => `${host}: ${unfit}`).join("; ") || "there is no other host";
+  if (others.some((other) => other.unfit === null)) return null;
+  const reasons = others.map((other) => `${other.host}: ${other.unfit}`).join("; ") || "there is no other host";
   return `${serving === node ? `${node} serves pool ${pool}, and no other host` : `no host`} could take pool ${pool} over (${reasons})`;
 }

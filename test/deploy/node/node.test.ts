@@ -90,6 +90,19 @@ describe("node offline", () => {
     expect(nodes.toldOf("decide")).toEqual([]);
   });
 
+  test("takes a host out that cannot serve an unserved pool either", async () => {
+    for (const host of ["host-a", "host-b", "host-c"])
+      nodes.follow(host, { unfit: "Cannot apply the schema entry a: syntax error" });
+    nodes.decided = () => leaves("host-b");
+    expect((await node("offline", "host-b", "--no-wait")).code).toBe(0);
+  });
+
+  test("says in a dry run that it would refuse", async () => {
+    await nodes.kill("proxy-2");
+    expect((await node("offline", "proxy-1", "--dry-run")).err).toContain("Without --last the command is refused");
+    expect((await node("offline", "proxy-1", "--dry-run", "--last")).err).not.toContain("is refused");
+  });
+
   test("takes a standby out without a successor while another host serves", async () => {
     await nodes.kill("host-c");
     nodes.decided = () => leaves("host-b");
