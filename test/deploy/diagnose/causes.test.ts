@@ -576,3 +576,19 @@ test.each([
   const hosts = [primary, { ...standby, report: report({}, { role, tickAgeMs: 11_000 }) }];
   expect(diagnose(facts({ hosts })).find(({ text }) => text.includes("has not ticked"))?.mend).toMatch(mend);
 });
+
+test("a host whose entry differs from that of the primary may only have the older application", () => {
+  const unfit = "Cannot apply the schema entry w: its text was changed after it ran";
+  const hosts = [primary, { ...standby, report: report({}, { unfit }) }];
+  expect(diagnose(facts({ hosts })).find(({ text }) => text.includes(unfit))?.mend).toMatch(/only update and restart/);
+});
+
+test("a vault that does not answer while two disks of its members are full is no fault of the network", () => {
+  const members = [0, 0, 1e12].map(
+    (freeBytes, at) => ({ id: `host-${at}` as NodeId, state: "votes", problem: null, freeBytes }) as const,
+  );
+  const vault = { seen: false, directory: "members", code: "HS_VAULT_IO", reason: "no answer" } as const;
+  const cures = diagnose(facts({ members, vault })).map(({ mend }) => mend ?? "");
+  expect(cures).toContainEqual(expect.stringContaining("free some space"));
+  expect(cures).not.toContainEqual(expect.stringContaining("network"));
+});

@@ -315,6 +315,8 @@ const FORMER_APP =
   "start one host with the application from before that entry, or bring one back with hotspare node online: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
 const FIRST_ENTRY =
   "correct that entry on each machine, and restart the hosts one after the other. The pool has no data yet";
+/** After a failed entry was corrected, the old text is the one that differs. */
+const STILL_OLD = ". But if the primary has the newer application, only update and restart this host";
 const TRIES_AGAIN = "remove that reason; the host needs no restart, and can take over again after its pause";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
@@ -343,10 +345,12 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const away = facts.config.hosts.find(({ id }) => offlineEntry(facts.decisions, id) !== null);
   if (known?.unfit === ENTRY_UNKNOWN && !isServed && away !== undefined)
     return `if ${away.id} has the newer application, run hotspare node online ${away.id}: it serves at once. Otherwise ${known.mend}`;
-  const waiting = reportedPools(facts).find((one) => one.pool !== pool && ENTRY_FAILED.test(one.unfit ?? ""));
+  const hasFailed = (text: string): boolean => ENTRY_FAILED.test(text) && !TEXT_CHANGED.test(text);
+  const waiting = reportedPools(facts).find((one) => one.pool !== pool && hasFailed(one.unfit ?? ""));
   if (known?.unfit === ENTRY_UNKNOWN && isShared && waiting !== undefined)
     return `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${known.mend}`;
-  if (known !== undefined) return (isShared ? known.shared : undefined) ?? known.mend;
+  const later = known?.unfit === TEXT_CHANGED && isServed ? STILL_OLD : "";
+  if (known !== undefined) return `${(isShared ? known.shared : undefined) ?? known.mend}${later}`;
   if (!unfit.includes("the vault")) return PAUSED.test(unfit) ? TRIES_AGAIN : OTHER_CURE;
   return `${vaultCure(facts, "check the share on its machine")}; the host can take over again as soon as it can write`;
 }

@@ -1,6 +1,6 @@
 /** Checks the vault from this machine: the right one, writable, enough space, with checkpoints and a complete journal. Pure. */
 import { LOST_FENCE_CURE } from "../../../../proxy/status/backup-status.ts";
-import { membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
+import { fullMembers, membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
 import { MAJORITY } from "../../../../shared/vault/members/register.ts";
 import type { UnconfiguredPool } from "../../../../host/vault/unconfigured-pools.ts";
 import { isBucket } from "../../../../shared/vault/bucket-url.ts";
@@ -38,8 +38,9 @@ const NETWORK_CLEAN_DELAY_MS = 3_600_000;
 export function vaultFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { vault } = facts;
   const votes = facts.members.filter(({ state }) => state === "votes").length;
-  // `memberFindings` says why.
-  if (!vault.seen && facts.members.length > 0 && votes < MAJORITY) return [];
+  // `memberFindings` says why. A reader must write, too, if it finds a name that is not decided yet.
+  const full = !vault.seen && vault.code === "HS_VAULT_IO" ? fullMembers(facts.members).length : 0;
+  if (!vault.seen && facts.members.length > 0 && votes - full < MAJORITY) return [];
   if (!vault.seen) return [unseen(vault, facts)];
   const { directory, mount } = vault;
   return [
