@@ -253,7 +253,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
       scope.watch(isOfUser);
       pool.enter(request, scope);
       const begin = (): void => {
-        const late = staleEpochError(request, access);
+        const late = staleEpochError(request.headers, access, runsOnce(request));
         if (late) scope.fail(late);
         // Sent directly: the scope would break the connection of an unknown outcome, so that the proxy asks again.
         else if (hasRunOnce(request)) return sendProblem(reply, problemOf(unknownOutcome()));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { attentionOf } from "../../../proxy/status/findings/attention-of.ts";
-import { nodeFindings } from "../../../proxy/status/findings/node-findings.ts";
+import { findings } from "../../../proxy/status/findings/findings.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import type { JobReport } from "../../../shared/wire/job-report.ts";
 import { LOST_FILES } from "../../../shared/wire/stranded.ts";
@@ -73,7 +73,7 @@ test("a pool without a successor gets no all-clear when it is not served at all"
 test("lost files that two hosts report are one line of doctor", () => {
   const well = statusOf(followed());
   const hosts = well.hosts.map((host) => ({ ...host, alarms: [`main: ${LOST_FILES}: 1 or more, such as a`] }));
-  const lines = nodeFindings({ ...well, hosts }).flatMap((finding) => finding.lines ?? []);
+  const lines = findings({ ...well, hosts }).flatMap((finding) => finding.lines ?? []);
   expect(lines.filter(({ text }) => text.startsWith(`pool main: ${LOST_FILES}`))).toHaveLength(1);
 });
 

@@ -22,6 +22,7 @@ export async function startLonePlane(
   host: Address,
   pools: readonly PoolConfig[],
   clock: Clock = systemClock,
+  epoch = 1,
 ): Promise<LonePlane> {
   let troubles = 0;
   const plane = new DataPlane({
@@ -50,6 +51,6 @@ export async function startLonePlane(
     logPoison: () => undefined,
   });
   const address = await plane.listen({ host: "127.0.0.1", port: 0 });
-  for (const { id } of pools) plane.setRoute(id, { host: HOST, epoch: 1 });
+  for (const { id } of pools) plane.setRoute(id, { host: HOST, epoch });
   return { plane, address, troubles: () => troubles };
 }

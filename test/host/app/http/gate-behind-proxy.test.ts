@@ -26,7 +26,8 @@ async function start(clock?: Clock): Promise<void> {
   const pools = POOLS.map((id) =>
     poolConfig({ id: parsePoolId(id), routes: [{ host: `${id}.test`, path: "/" }], park }),
   );
-  lone = await startLonePlane(gated.address, pools, clock);
+  // This proxy asks no host for its epoch, so it gets that of the pools here.
+  lone = await startLonePlane(gated.address, pools, clock, 3);
 }
 
 const ask = (pool: string, path = "/who") => send(lone.address, { path, headers: { host: `${pool}.test` } });
