@@ -78,6 +78,38 @@ test.each([
   await emptyFullestHost(nodes, "stop", (host) => nodes.signal(host, "SIGTERM"));
 });
 
+test("99 pools whose schema entry writes rows are added: their processes do not pile up, and no pool moves", async () => {
+  const app = join(import.meta.dirname, "versioned-app.ts");
+  const nodes = await Nodes.make({
+    hosts: 3,
+    proxies: PROXIES.length,
+    extra: `${TLS}health: { interval: 1s, timeout: 3s }\npools:\n  - { id: busy }\n`,
+    placement: { ...ON_LOOPBACK, environment: () => ({ HOTSPARE_TEST_APP: "2 with rows" }) },
+    onMembers: true,
+  });
+  onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+  const text = readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: ");
+  writeFileSync(nodes.config, text);
+  nodes.startAll();
+  await allServed(nodes, 1, STARVED);
+  const writers = await startWriters(nodes, SPACE);
+  const lines = IDLE_POOLS.map((id) => `  - { id: ${id}, app: "${app}", routes: [{ host: ${id}.test }] }\n`);
+  const begun = performance.now();
+  writeFileSync(`${nodes.config}.new`, text + lines.join(""));
+  renameSync(`${nodes.config}.new`, nodes.config);
+  const processes: number[] = [];
+  const count = (): void => nodes.hosts.forEach((_, id) => processes.push(processTree(nodes.pid(id)).length - 1));
+  const counting = setInterval(count, 500);
+  await allServed(nodes, 100, { ...STARVED, everyMs: 3000 }).finally(() => clearInterval(counting));
+  await writers.stop();
+  process.stderr.write(
+    `99 pools with rows added: served after ${((performance.now() - begun) / 1000).toFixed(0)} s, up to ${Math.max(...processes)} processes of a host; longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
+  );
+  expect(writers.failures).toEqual([]);
+  expect(Math.max(...processes)).toBeLessThanOrEqual(7);
+  expect((await nodes.status()).pools.filter(({ epoch }) => epoch > 1).map(({ id }) => id)).toEqual([]);
+}, 900_000);
+
 test.each([
   ["of definitions", "2"],
   ["that writes rows", "2 with rows"],
