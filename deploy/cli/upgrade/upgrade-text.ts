@@ -102,7 +102,7 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
     return "Hotspare itself is upgraded. New schema entries of the application are not tried yet: keep a host with the old one running";
   const unfit = shown.nodes.filter(({ pools }) => pools.some(isUnfit)).map(({ id }) => id);
   if (steps.length === 0 && unfit.length > 0)
-    return `Hotspare itself is upgraded. With its application ${unfit.join(", ")} cannot take over: hotspare doctor says what to do`;
+    return `Hotspare itself is upgraded, but ${unfit.join(", ")} cannot take over: hotspare doctor says what to do`;
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
   const hasUpdates = steps.some((step) => step.type === "update");

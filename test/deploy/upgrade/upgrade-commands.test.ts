@@ -106,7 +106,7 @@ describe("upgrade check", () => {
     report = { ...report, pools: report.pools.map((pool) => ({ ...pool, schemaProblem })) };
     const { out } = await run("check");
     expect(out).toContain(`pool main: ${schemaProblem}`);
-    expect(out).toContain(`With its application ${HOST} cannot take over`);
+    expect(out).toContain(`is upgraded, but ${HOST} cannot take over`);
     expect(out).not.toContain("nothing left to do");
   });
 
