@@ -1,6 +1,6 @@
 /** Logs a statement of a worker or job that writes a whole number into a text column. Only the host knows the columns. */
 import type { Log } from "../../../shared/log.ts";
-import { NUMBER_IN_TEXT } from "../../../host/app/calls/slip-log.ts";
+import { NUMBER_IN_TEXT } from "../calls/slip-log.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { NumberTexts } from "../../store/sqlite/number-texts.ts";
 import type { Query } from "../app-worker.ts";
