@@ -63,7 +63,7 @@ export interface Plan {
   readonly agreed?: Readonly<Record<string, string>>;
   /** Whether it was done before, so that there is nothing to ask. */
   readonly isDone?: boolean;
-  /** Follows the effects of `--dry-run`. The page has its button for that. */
+  /** `--dry-run` prints it after the effects. The page does not show it. */
   readonly remark?: string;
   /** What `--dry-run` prints. Default: the effects, on standard error. */
   readonly dryRun?: { readonly text: string; readonly result: object };

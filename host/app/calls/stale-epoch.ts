@@ -4,7 +4,10 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { ATTEMPT_HEADER, EPOCH_HEADER, readCount, readEpoch } from "../../../shared/wire/headers.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 
-/** Returns an error if the request must not begin here. The proxy then looks for the primary again. `runsOnce`: its handler must not begin at a standby. */
+/**
+ * Returns an error if the request must not begin here. The proxy then looks for the primary again.
+ * @param runsOnce whether the handler may run only once, and so must not begin at a standby
+ */
 export function staleEpochError(
   headers: IncomingHttpHeaders,
   access: PoolAccess,

@@ -131,7 +131,7 @@ function mayKeep(holder: Member, address: string, members: readonly Member[]): b
 function leads(member: Member, holder: Member, by: "routed" | "serving"): boolean {
   if (holder.fitness[by] !== false || member.fitness[by] !== true) return false;
   const forMs = (one: Member): number => (by === "routed" ? one.routedForMs : one.servingForMs);
-  // Such a machine also takes a living host for dead, which the other proxies never lose.
+  // An overloaded holder may take a living host for dead, while the other proxies still reach it.
   if (holder.fitness.overloaded === true) return Math.min(forMs(holder), forMs(member)) >= RECOVERY_MS;
   const leadMs = forMs(holder) - forMs(member) >= READY_MS ? RECOVERY_MS : UNROUTED_MS;
   return forMs(holder) >= UNROUTED_MS && forMs(member) >= leadMs;
