@@ -25,6 +25,11 @@ import { becomeFenced, noChange } from "./transitions.ts";
 
 /** Each costs this host several requests to the vault, and the primary only one. */
 const MAX_OUTRUN = 64;
+/**
+ * A host that has needed so long for its takeover would need longer still to apply the records, while nobody serves. It
+ * gives up as soon as the primary has taken more slots than the last records of a dying one could fill.
+ */
+const SLOW = { afterMs: 10_000, maxOutrun: 4 };
 
 export type FencingStage = TakeoverStage & { readonly type: "fencing" };
 
@@ -155,7 +160,8 @@ function onTaken(state: ReplicaState, takeover: TakeoverAttempt, sealed: Encoded
   if (!extension.ok) return refuse(state, takeover, extension.violation.reason, now);
   if (sealed.record.kind === "fence") return refuse(state, takeover, "another host fenced first", now);
   const outrun = (takeover.outrun ?? 0) + 1;
-  if (outrun > MAX_OUTRUN) return refuse(state, takeover, "the primary publishes faster than this host can fence", now);
+  const most = now - takeover.timings.beganMs < SLOW.afterMs ? MAX_OUTRUN : SLOW.maxOutrun;
+  if (outrun > most) return refuse(state, takeover, "the primary publishes faster than this host can fence", now);
   return fence(state, { ...takeover, verified: extension.head, outrun }, now);
 }
 

@@ -185,11 +185,15 @@ describe("takeover, step 2: a host that puts its fence", () => {
     expect(header.id).not.toBe(first);
   });
 
-  test("becomes a standby again when a living primary is faster again and again, so that it applies what it missed", () => {
+  test.each([
+    ["again and again", 0, 65],
+    ["some times, and this host has needed 21 s to verify", 21_000, 5],
+  ])("becomes a standby, and applies what it missed, when a living primary is faster %s", (_, verifyMs, expected) => {
     const chain = history(3);
     const script = ready(chain);
     const ticket = script.ordered(chain.head!.fence.id);
     script.listed([3]);
+    script.now += verifyMs;
     script.readFrom(chain);
     let tries = 0;
     for (; script.phase === "taking-over" && tries < 1000; tries += 1) {
@@ -199,7 +203,7 @@ describe("takeover, step 2: a host that puts its fence", () => {
       script.synced();
       script.read([batch]);
     }
-    expect(tries).toBe(65);
+    expect(tries).toBe(expected);
     expect(script.answerTo(ticket)?.outcome).toBe("refused");
     expect(script.phase).toBe("standby");
   });
