@@ -86,7 +86,12 @@ async function copy(other: MemberAccess, member: Member, decision: Omit<Decision
   const { name, accepted, size } = decision;
   // The name may have been removed meanwhile; then there is nothing to copy.
   const heard = await other.ask("read", { name }, ANY);
-  if (heard === null || "refused" in heard.answer) return false;
+  if (heard === null) return false;
+  if ("refused" in heard.answer) {
+    // The third member may lack it, too. One lost value must not keep all later ones from being copied.
+    if (heard.answer.refused === "damaged") member.learn(decision, null);
+    return heard.answer.refused === "damaged";
+  }
   if (heard.answer.accepted?.value !== accepted.value) return true;
   if (heard.body.length !== size && !(await copyParts(other, member, decision))) return false;
   // It may have come from the third member meanwhile.

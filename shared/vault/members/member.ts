@@ -175,13 +175,9 @@ export class Member {
     return this.#store.kept(`${FOLLOWED}${disk}`)?.version ?? 0;
   }
 
-  /**
-   * Reads some of the values that the disk had at the start. A start checks only the votes, because the values may take
-   * long. Damage is so found while the other members still have the value.
-   */
+  /** Reads some old values, so that damage is found while others still have them. A start checks only the votes. */
   inspect(): void {
-    for (const name of this.#unread.splice(-INSPECTED))
-      if (this.#store.read(this.#store.find(name)) === null) this.#damaged.add(name);
+    for (const name of this.#unread.splice(-INSPECTED)) this.#tellWhole(name, true);
   }
 
   /** Names whose value is to be copied again from another member. */
@@ -198,12 +194,17 @@ export class Member {
     return this.#store.find(name).decided > 0 && !this.#damaged.has(name);
   }
 
-  /** Copies what another member knows to be decided. It needs no vote. @param bytes empty for a large value */
-  learn({ name, accepted, size }: Omit<Decision, "number">, bytes: Uint8Array): void {
-    const { promised } = this.#store.find(name);
-    const vote = { promised: promised > accepted.ballot ? promised : accepted.ballot, accepted };
-    this.#store.save(name, vote, { size, bytes });
-    if (this.#damaged.delete(name)) this.#repaired.push(name);
+  /**
+   * Copies what another member knows to be decided. It needs no vote.
+   * @param bytes empty for a large value; `null`: that member has damaged them, and the third one may give them later.
+   */
+  learn({ name, accepted, size }: Omit<Decision, "number">, bytes: Uint8Array | null): void {
+    const before = this.#store.find(name);
+    const vote = { promised: before.promised > accepted.ballot ? before.promised : accepted.ballot, accepted };
+    if (bytes !== null || before.accepted?.value !== accepted.value)
+      this.#store.save(name, vote, { size, bytes: bytes ?? new Uint8Array() });
+    if (bytes === null) this.#tellWhole(name, true);
+    else if (this.#damaged.delete(name) && this.#store.read(before) === null) this.#repaired.push(name);
     this.#decide(name);
   }
 

@@ -15,6 +15,8 @@ export class MemberFaults {
   readonly #users: readonly VaultUser[];
   /** Until when no message passes between two nodes. */
   readonly #cuts = new Map<string, number>();
+  /** The names of which the last damage may have destroyed a copy. */
+  #atRisk: readonly string[] = [];
 
   constructor(world: MembersWorld, members: readonly SimMember[], users: readonly VaultUser[]) {
     this.#world = world;
@@ -70,14 +72,18 @@ export class MemberFaults {
     scheduler.after(dice.spread(5, longestMs), () => member.start());
   }
 
-  /** With a second lost disk, data may be gone for good. */
+  /** With a second lost disk, data may be gone for good. So may a damaged value that only two members had. */
   #whileAllVote(act: () => void): void {
-    if (this.#members.every(({ votes }) => votes)) act();
+    const isWhole = ({ votes, member }: SimMember): boolean =>
+      votes && this.#atRisk.every((name) => member?.knows(name) === true);
+    if (this.#members.every(isWhole)) act();
   }
 
   /** Its process ends, so that it reads its disk again. */
   #damage(member: SimMember): void {
-    if (member.damage()) this.#down(member, (each) => each.kill());
+    if (!member.damage()) return;
+    this.#atRisk = [...this.#world.judge.names.keys()];
+    this.#down(member, (each) => each.kill());
   }
 
   #fill(member: SimMember): void {

@@ -13,6 +13,10 @@ test.each([
   for (let seed = from; seed < from + count; seed += 1) expect((await simulate({ seed })).failure?.text ?? "").toBe("");
 });
 
+test("no disk is lost while it has the only whole copy of a value that another disk has damaged", async () => {
+  expect((await simulate({ seed: 246_506_970 })).failure?.text ?? "").toBe("");
+});
+
 test("the same seed gives the same vault, to the last event", async () => {
   const [one, other] = [await simulate({ seed: 2 }), await simulate({ seed: 2 })];
   expect(one.acknowledged).toBeGreaterThan(0);

@@ -224,6 +224,53 @@ describe("a vault on the disks of three members", () => {
     await until(() => has(0));
   });
 
+  describe("one disk has damaged a value that the second member never had", () => {
+    const damaged = async (): Promise<LocalMembers> => {
+      const members = await start();
+      const [first, second, third] = members.ids as [never, never, never];
+      await members.stop(second);
+      const [, , link] = members.connect();
+      for (const at of [0, 1]) {
+        await members.open().put(record(at), bytes(`record ${at} that decays`));
+        await until(async () => {
+          const heard = await link!.ask("decisions", { after: 0 }, { configuration: null });
+          return JSON.stringify(heard?.answer ?? "").includes(record(at));
+        });
+      }
+      for (const id of [first, third]) await members.stop(id);
+      const file = join(members.folder, third, "votes", "1".padStart(16, "0"));
+      writeFileSync(file, readFileSync(file, "latin1").replaceAll("record 0 that", "\0".repeat(13)), "latin1");
+      for (const id of [second, third]) await members.begin(id);
+      return members;
+    };
+
+    test("the new disk of the first member still gets its vote, and calls the value damaged, not absent", async () => {
+      const members = await damaged();
+      const [first, , third] = members.ids as [never, never, never];
+      await members.loseDisk(first);
+      const replacing = { members: members.connect(), vault: members.open(), clock: systemClock };
+      await replaceMember({ ...replacing, member: first, onStep: () => undefined });
+      await members.stop(third);
+      expect(await members.open().get(record(1), WHOLE)).toEqual(bytes("record 1 that decays"));
+      const heard = await replacing.members[0]!.ask("read", { name: record(0) }, { configuration: null });
+      expect(heard?.answer).toMatchObject({ refused: "damaged" });
+    });
+
+    test("the second gets it when the first returns, and only the damaged disk is blamed", async () => {
+      const members = await damaged();
+      const [, second, third] = members.connect();
+      const has = async (link: typeof second, at: number): Promise<boolean> => {
+        const heard = await link!.ask("read", { name: record(at) }, { configuration: null });
+        return heard?.body.toString() === `record ${at} that decays`;
+      };
+      await until(() => has(second, 1));
+      await members.begin(members.ids[0]!);
+      await until(async () => (await has(second, 0)) && (await has(third, 0)));
+      await until(() => members.warnings.some((text) => text.startsWith("this disk had damaged a value")));
+      expect(members.warnings.filter((text) => text.startsWith("this disk had damaged"))).toHaveLength(1);
+    });
+  });
+
   test("a member with a new disk does not vote, so that two lost disks never make an empty vault", async () => {
     const members = await start();
     const vault = members.open();
