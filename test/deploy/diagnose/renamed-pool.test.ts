@@ -94,6 +94,15 @@ test("the doctor does not guess which of two new pools has taken the place of an
   });
 });
 
+test("the doctor does not call a pool newer that began with the old one, half an hour before its last write", () => {
+  const main = seen.pools[0]!;
+  const beganMs = main.beganMs! - 1_800_000;
+  const pools = [main, { ...main, pool: parsePoolId("shop"), beganMs: beganMs + 200 }];
+  const lost = { ...ORDERS, beganMs, writtenMs: main.beganMs! - 5000 };
+  const findings = diagnose(facts({ vault: { ...seen, pools, unconfigured: [lost] } }));
+  expect(findings.find(({ text }) => text.includes("pool orders"))?.text).toMatch(/; pool main, .*, is newer$/);
+});
+
 test("the doctor proposes a folder for the files of a server, and no entry of an application", () => {
   const advice = unconfiguredAdvice({ ...ORDERS, isServer: true }, null, "/vault");
   expect(advice).toMatch(/--to orders-files, .* with a route that is free$/);

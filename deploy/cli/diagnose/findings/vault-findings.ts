@@ -82,7 +82,9 @@ function unconfigured(lost: UnconfiguredPool, { pools }: Seen, { status, config 
   const app = config.pools.find(({ run }) => run === null)?.app ?? null;
   const text = unconfiguredText(lost);
   const stateOf = (pool: string): string | undefined => status.pools.find(({ id }) => id === pool)?.state;
-  const replacing = pools.filter((one) => stateOf(one.pool) !== "exported" && isNewer(one, lost));
+  const overlapping = pools.filter((one) => stateOf(one.pool) !== "exported" && isNewer(one, lost));
+  const later = overlapping.filter((one) => !beganTogether(one, lost));
+  const replacing = later.length > 0 ? later : overlapping;
   const [newer] = replacing;
   // Nobody could do anything about it.
   if (!lost.hasData && !isFolder(place)) return ok(SUBJECT, `${text}; no client has written to it`);
@@ -112,6 +114,13 @@ function isNewer(
   if (beganMs === null) return isEmpty;
   return writtenMs !== null && beganMs > Math.max(writtenMs - OVERLAP_MS, lostBeganMs ?? 0);
 }
+
+/** In a cluster's first hour, the overlap includes all pools. These began nearer to its beginning than to its last write. */
+const beganTogether = ({ beganMs }: PoolFileFacts, lost: UnconfiguredPool): boolean =>
+  beganMs !== null &&
+  lost.beganMs !== null &&
+  lost.writtenMs !== null &&
+  beganMs - lost.beganMs < lost.writtenMs - beganMs;
 
 /** A slow share is no error: hosts read their journal record by record as it grows. */
 function unread({ pools }: Seen, { config }: DoctorFacts): readonly FindingLine[] {
