@@ -86,8 +86,7 @@ export class MembersVault implements Vault {
     vaultPath(name);
     if (await this.#quorum.isNew()) return null;
     if (folderOf(name) === hostsFolder) return cut(await this.#newest(name), offset, maxBytes);
-    const found = await this.#find(name);
-    if (found === "unknown") throw this.#fault("read", name);
+    const found = await this.#find(name, (why) => this.#fault("read", name, why));
     if (found === null) return null;
     if (found.bytes.length === found.size) return cut(Buffer.from(found.bytes), offset, maxBytes);
     const size = Math.max(0, Math.min(maxBytes, found.size - offset));
@@ -110,8 +109,7 @@ export class MembersVault implements Vault {
     const open = new Set(heard.flatMap((leaves) => leaves.open).filter((leaf) => !sure.has(leaf)));
     await Promise.all(
       [...open].map(async (leaf) => {
-        const found = await this.#find(`${folder}/${leaf}`);
-        if (found === "unknown") throw this.#fault("list", folder);
+        const found = await this.#find(`${folder}/${leaf}`, (why) => this.#fault("list", folder, why));
         if (found !== null) sure.add(leaf);
       }),
     );
@@ -183,24 +181,30 @@ export class MembersVault implements Vault {
 
   // --- Registers ----------------------------------------------------------------------------------------------------
 
-  /** Returns the decided value, or `null` if none was decided when the call began. Changes nothing if that is clear. */
-  async #find(name: string): Promise<Value | "unknown" | null> {
+  /**
+   * Returns the decided value, or `null` if none was decided when the call began. Changes nothing if that is clear.
+   * @throws the result of `fault` if it stays unknown
+   */
+  async #find(name: string, fault: (why?: string) => HotspareError): Promise<Value | null> {
     const [near] = await this.#quorum.ask({ call: "read", asked: { name } }, this.#quorum.members.slice(0, 1));
     if (near?.told.isDecided === true) return valueOf(near);
-    for (let reads = 1; ; reads += 1) {
+    for (let reads = 1; reads <= PATIENT_READS; reads += 1) {
+      if (reads > 1) await sleep(this.#clock, PATIENCE_MS / PATIENT_READS);
       const heard = await this.#quorum.askMajority({
         call: "read",
         asked: { name },
         isEnough: (all) => verdictOf(all) !== "open",
       });
-      if (heard === null) return "unknown";
+      if (heard === null) throw fault();
       const verdict = verdictOf(heard);
       // Its writer died before the members heard it. They would name it as open in each listing, and each reader would ask again.
       if (verdict !== null && verdict !== "open") this.#tellDecided(name, verdict.value);
       if (verdict !== "open") return verdict;
-      if (reads === PATIENT_READS) return await this.#settle(name, null, { mayCount: false, full: null });
-      await sleep(this.#clock, PATIENCE_MS / PATIENT_READS);
     }
+    const attempt: Attempt = { mayCount: false, full: null };
+    const found = await this.#settle(name, null, attempt);
+    if (found !== "unknown") return found;
+    throw fault(attempt.full === null ? undefined : `an unfinished write there needs room (${attempt.full})`);
   }
 
   /** Both phases, again and again with higher ballots. Proposes `own` if nothing is found; `null`: then nothing. */
@@ -219,9 +223,9 @@ export class MembersVault implements Vault {
         const proposed = found === undefined ? own : valueOf(found);
         if (proposed === null) return null;
         const isOwn = proposed.value === own?.value;
-        if (await this.#accept(name, ballot, proposed, isOwn ? attempt : { mayCount: false, full: null }))
-          return proposed;
-        if (isOwn && !attempt.mayCount && attempt.full !== null) return "unknown";
+        const tried = isOwn || own === null ? attempt : { mayCount: false, full: null };
+        if (await this.#accept(name, ballot, proposed, tried)) return proposed;
+        if (attempt.full !== null && (own === null || (isOwn && !attempt.mayCount))) return "unknown";
       }
       await sleep(this.#clock, ((this.#random.bytes(1)[0] ?? 0) * DUEL_MS) / 256);
     }

@@ -11,6 +11,7 @@ import type { MemberCall } from "../../../../shared/vault/members/member-calls.t
 import type { MemberLink } from "../../../../shared/vault/members/member-link.ts";
 import { MembersVault } from "../../../../shared/vault/members/members-vault.ts";
 import { connectMembers } from "../../../../shared/vault/members/open-members.ts";
+import { makeBallot } from "../../../../shared/vault/members/register.ts";
 import { HandClock } from "../../../host/replica/hand-clock.ts";
 import { until } from "../../../until.ts";
 import { LocalMembers } from "./local-members.ts";
@@ -100,6 +101,32 @@ test("a vault asks slow members once while the disk of the third is full", async
   expect(held[2].calls).toEqual(["accept"]);
   for (const { answer } of held) answer();
   expect(await put).toEqual({ type: "created" });
+});
+
+test("a reader that must finish a write names the two full disks, and does not blame the network", async () => {
+  const members = await LocalMembers.start();
+  onTestFinished(() => members.close());
+  const links = members.connect();
+  await Promise.all(links.map(({ tried }) => tried));
+  // Only the third member has room for the value, and the first one is too slow to say that it has none.
+  const unfinished = {
+    name: RECORD,
+    ballot: makeBallot(1, "0".repeat(16)),
+    value: "ab".repeat(16),
+    size: BYTES.length,
+  };
+  await links[2]!.ask("accept", unfinished, { configuration: 1, body: BYTES });
+  for (const link of links.slice(0, 2)) {
+    const ask = link.ask.bind(link);
+    link.ask = async (call, asked, options) => {
+      if (call === "accept") return { answer: { refused: "full", reason: "its disk is full" }, body: Buffer.alloc(0) };
+      return link === links[0] ? null : await ask(call, asked, options);
+    };
+  }
+  const vault = new MembersVault({ members: links, clock: systemClock, random: systemRandom });
+  await expect(vault.list(recordFolder("main" as PoolId, slot(1)))).rejects.toThrow(
+    "an unfinished write there needs room (m-1: its disk is full; m-2: its disk is full)",
+  );
 });
 
 test("a vault gives a call up if no member ever answers", async () => {
