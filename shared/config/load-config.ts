@@ -3,9 +3,9 @@
  * units and paths. Fails with HS_CONFIG_UNREADABLE or HS_CONFIG_INVALID, and never returns a partly valid
  * configuration.
  */
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
-import { dirname, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { decodeUtf8 } from "../decode-utf8.ts";
 import { HotspareError, reasonOf } from "../errors.ts";
 import { parsePoolId } from "../ids.ts";
@@ -24,6 +24,9 @@ import { notifyOf } from "./notify-of.ts";
 import { parseConfig } from "./parse-config.ts";
 import { poolAt } from "./pool-of.ts";
 import type { Env } from "./env-substitution.ts";
+
+/** Where `hotspare up` makes its own, below the working folder. */
+export const CONFIG_OF_UP = "hotspare-data/hotspare.yaml";
 
 /** More than any real configuration needs, and quick to read. */
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
@@ -83,11 +86,19 @@ function textOf(bytes: Buffer): string {
 }
 
 function unreadable(file: string, error: unknown): HotspareError {
-  const absent = (error as NodeJS.ErrnoException).code === "ENOENT";
-  const reason = absent
-    ? "the file does not exist. Name another one with --config, or run `hotspare init` to create it"
-    : reasonOf(error);
+  const { code } = error as NodeJS.ErrnoException;
+  const denied = code === "EACCES" ? ". Run this as the user of the nodes, for example with sudo -u hotspare" : "";
+  const reason = code === "ENOENT" ? `the file does not exist. ${cureOfAbsent(file)}` : `${reasonOf(error)}${denied}`;
   return new HotspareError("HS_CONFIG_UNREADABLE", { file, reason }, { cause: error });
+}
+
+/** In a subfolder of a project, `init` would make a second cluster. */
+function cureOfAbsent(file: string): string {
+  for (let folder = dirname(file); folder !== dirname(folder); folder = dirname(folder)) {
+    const above = [basename(file), CONFIG_OF_UP].map((name) => join(dirname(folder), name)).find(existsSync);
+    if (above !== undefined) return `There is ${above}: run this in ${dirname(folder)}, or name a file with --config`;
+  }
+  return "Name another one with --config, or run `hotspare init` to create it";
 }
 
 function assemble(values: ConfigValues): Omit<Config, "hash"> {

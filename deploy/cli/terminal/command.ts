@@ -7,7 +7,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { InvalidArgumentError, type Command } from "commander";
 import type { Clock } from "../../../shared/clock.ts";
-import { loadConfig } from "../../../shared/config/load-config.ts";
+import { CONFIG_OF_UP, loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import type { Random } from "../../../shared/random.ts";
@@ -72,12 +72,9 @@ export const NEW_CONFIG = "hotspare.yaml";
 /** Where the configuration of an installed cluster is, as the units for systemd expect it. */
 export const INSTALLED = "/etc/hotspare/hotspare.yaml";
 
-/** Where `hotspare up` makes its own. */
-const OF_UP = "hotspare-data/hotspare.yaml";
-
 /** An administrator is rarely in the right folder. Looks for the folder only, because not everybody may look into it. */
 function usualConfig(): string {
-  const found = [NEW_CONFIG, OF_UP].find((file) => existsSync(file));
+  const found = [NEW_CONFIG, CONFIG_OF_UP].find((file) => existsSync(file));
   return found ?? (existsSync(dirname(INSTALLED)) ? INSTALLED : NEW_CONFIG);
 }
 

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -255,6 +255,15 @@ describe("the configuration file", () => {
     expect(error.exit).toBe(78);
     expect(error.message).toContain(join(folder, "none.yaml"));
     expect(error.message).toContain("hotspare init");
+  });
+
+  it.each(["", "hotspare-data"])("is looked for above a subfolder, where init would be wrong: ./%s", (below) => {
+    const project = join(folder, `project-${below}`);
+    mkdirSync(join(project, below), { recursive: true });
+    writeFileSync(join(project, below, "hotspare.yaml"), EXAMPLE);
+    const { message } = errorOf(() => loadConfig(join(project, "src", "routes", "hotspare.yaml"), {}));
+    expect(message).toContain(`There is ${join(project, below, "hotspare.yaml")}: run this in ${project},`);
+    expect(message).not.toContain("init");
   });
 
   it("is refused when it is not text", () => {
