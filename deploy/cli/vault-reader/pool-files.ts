@@ -1,6 +1,8 @@
 /** Lists the names of a pool's files in the vault. A name alone guarantees nothing. */
 import { listCheckpoints } from "../../../shared/formats/checkpoint/list-checkpoints.ts";
 import type { CheckpointId } from "../../../shared/formats/checkpoint/manifest-codec.ts";
+import { poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
+import { RevisionLog } from "../../../shared/formats/revisions/revision-log.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
@@ -59,8 +61,16 @@ export async function choosePoolIn(
   const pools = name === undefined && config?.pools.length === 1 ? config.pools : found.map((id) => ({ id }));
   const pool = choosePool({ file: config?.file ?? "the backup", pools }, name);
   const others = found.filter((id) => id !== pool);
-  if (others.length > 0) warn(`this is pool ${pool}. --pool chooses another one: ${others.join(", ")}`);
+  const forgotten = others.length === 0 ? [] : await forgottenPools(vault);
+  const offered = others.filter((id) => !forgotten.includes(id));
+  if (offered.length > 0) warn(`this is pool ${pool}. --pool chooses another one: ${offered.join(", ")}`);
   return pool;
+}
+
+/** A damaged revision must not keep anybody from the data. */
+async function forgottenPools(vault: Vault): Promise<readonly string[]> {
+  const newest = await new RevisionLog(vault).newest().catch(() => null);
+  return newest === null ? [] : poolDecisions(newest.decisions).forgotten;
 }
 
 const numbers = (names: readonly string[]): readonly number[] => names.flatMap((name) => parseNumber(name) ?? []);

@@ -311,6 +311,8 @@ describe("the doctor's first advice helps when", () => {
     await until(async () => !(await page()).includes("The vault still holds"), PATIENTLY);
     expect(await unconfigured()).toBeUndefined();
     expect(await statusOf("old")).toBe(200);
+    const history = ["history", "--config", nodes.configOf("host-a")];
+    expect(await hotspare(history, { clock: systemClock, env: process.env })).toMatchObject({ code: 0, err: "" });
   });
 
   test("a pool was replaced by an import of its data, as after a backup of the vault", async () => {
