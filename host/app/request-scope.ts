@@ -282,14 +282,19 @@ export class RequestScope {
     if (method === "GET" && headers.upgrade?.toLowerCase() === "websocket")
       return "a WebSocket has many messages, so its writes take a key or null in place of the request";
     if (SAFE_METHODS.has(method)) return `a ${method} request must not write`;
-    if (this.#reply.raw.writableEnded || this.answer.isSent)
-      return "the answer was already sent. Is an `await` missing, or a `return` before reply.send? A write that is meant to come later takes null in place of the request";
+    if (this.#reply.raw.writableEnded || this.answer.isSent) return tooLate(placeOfRoute(this.#request));
     if (this.hasSlipped && this.#reply.raw.destroyed) return "the request has failed, and nobody handled that";
     if (!this.#names.has(name)) return null;
     return name === null
       ? 'a second write in one request needs a name, as in pool.write(request, "name", (db) => …)'
       : `this request has a write named ${name} already`;
   }
+}
+
+/** The stack of the write ends in a helper that has waited, so only the route tells where the `await` is missing. */
+function tooLate(route: string | null): string {
+  const where = route === null ? "" : ` in the route at ${route}`;
+  return `the answer was already sent. Is an \`await\` missing${where}, or a \`return\` before reply.send? A write that is meant to come later takes null in place of the request`;
 }
 
 /** Returns whether a parser of the application left the body to be read, as a stream of Node.js or of the web. */

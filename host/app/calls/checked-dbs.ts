@@ -121,6 +121,8 @@ export class CheckedDbs {
     if (use.trace && typeof value === "function") this.#slips.uncalled(placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && (value instanceof Map || value instanceof Set))
       this.#slips.emptied(value, placeOfCall(use.trace, null), use.request);
+    if (use.trace && use.isWrite && value instanceof Error)
+      this.#slips.returnedError(placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
     if (use.trace && use.isWrite && !call.hasUsedDb && isSql(value))
       this.#slips.returnedSql(placeOfCall(use.trace, null), use.request);

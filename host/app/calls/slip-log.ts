@@ -130,6 +130,12 @@ export class SlipLog {
     if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
+  /** No error, because the application may look at the result. */
+  returnedError(place: string | null, request: string | null): void {
+    const reason = "the function of pool.write has returned an Error, so the write commits. Write `throw` to undo it";
+    if (this.#isNew(place, JSON_EMPTY)) this.#log.warn({ place, request, reason }, JSON_EMPTY);
+  }
+
   /** No error, because the text may be meant as a result. */
   returnedSql(place: string | null, request: string | null): void {
     const reason = "the function of pool.write has returned SQL. Run it, as in db.prepare(sql).run(values)";

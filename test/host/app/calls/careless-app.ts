@@ -884,6 +884,7 @@ export default (async (app, options) => {
   const addGuest = async (request: FastifyRequest) => await pool.write(request, (db) => db.prepare("select 1").get());
   app.post("/first-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
   app.post("/second-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
+  app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
   app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));

@@ -557,6 +557,11 @@ it.each(["/file", "/file-then"])(
   },
 );
 
+it("the log names the route of a write that begins after the response", async () => {
+  expect(await post("/late")).toBe("200");
+  await until(() => logged.some(({ reason }) => reason?.includes(`missing in the route at ${APP}:`)));
+});
+
 it.each(["/late", "/timer", "/event", "/slow-file"])(
   "a failed call for which no request waits does not end the host: %s",
   async (path) => {

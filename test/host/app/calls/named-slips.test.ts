@@ -41,6 +41,7 @@ it.each([
   ["/select-by-exec", "db.exec returns no rows", "pool.read"],
   ["/select-by-run", "run() returns no rows", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
+  ["/written-error", "Write `throw`", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
   expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);
