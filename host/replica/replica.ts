@@ -77,6 +77,8 @@ export interface ReplicaOptions {
   readonly onMembers?: boolean;
   /** Default of these three: the host has no other pool. */
   readonly claimRoom?: ClaimRoom;
+  /** `code` of the report. */
+  readonly code?: string | undefined;
   readonly trials?: Turns;
   readonly entryTurns?: Turns;
   /** See `JournalReader`. Default: nobody is asked. */
@@ -345,7 +347,9 @@ export class Replica implements PoolAccess {
   report(now: number): PoolReport {
     const { work, untried, entriesMs } = this.#effects;
     const { otherHistory } = this.#options.localState;
+    const { code } = this.#options;
     const state = {
+      ...(code !== undefined && { code }),
       ...reportOf(this.#state, now, this.copyFault),
       ...workOf(work, now),
       ...(untried !== null && { untried }),

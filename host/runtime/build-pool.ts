@@ -181,6 +181,7 @@ function buildReplica(
     vault,
     localState,
     schema: app.schema,
+    code: app.code,
     reads: config.reads === "auto" ? autoReads : config.reads,
     inBucket: isBucket(vaultPlace),
     onMembers: isOnMembers(vaultPlace),

@@ -14,6 +14,7 @@ import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
 import { isJobWorker } from "../app/workers/worker-notices.ts";
+import { codeHashOf } from "../app/modules/code-hash.ts";
 import { importModule } from "../app/modules/import-module.ts";
 import { placesOfId } from "../store/schema/entry-place.ts";
 import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
@@ -21,7 +22,8 @@ import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 const LOAD_MS = 30_000;
 /** An application that changed within this time may still be being copied. */
 const COPYING_MS = 60_000;
-const NO_FILE = "there is no such file. Correct `app` in hotspare.yaml or --app, or copy the application there";
+const NO_FILE =
+  "there is no such file. Correct `app` in hotspare.yaml (without that file: --app), or copy the application there";
 const PRIVATE_TMP = /^(?:\/var)?\/tmp\//;
 const NOT_IN_TMP = `${NO_FILE}. The shipped unit gives the host a /tmp of its own; docs/install.md says where an application goes`;
 const NO_ACCESS =
@@ -49,7 +51,9 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
     );
     throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
-  return checkApp(name, found);
+  const app = checkApp(name, found);
+  if (!isAbsolute(name)) return app;
+  return { ...app, code: codeHashOf([name, ...(app.worker === undefined ? [] : [app.worker])]) };
 }
 
 /** `process.exit` calls this at once, so the stack leads to the application. The log may not be written any more. */

@@ -69,6 +69,8 @@ export const PoolReport = Type.Object({
   untried: Type.Optional(Text),
   /** How long the schema entries that this host would apply first probably take, judged by a trial; absent: none took long. */
   entriesMs: Type.Optional(Millis),
+  /** Hash of the files of the application, as this host has loaded them. Absent: it has none, or an older host. */
+  code: Type.Optional(Text),
   /** Why the workers of the application end again and again here; absent: they do not. */
   workerProblem: Type.Optional(Text),
   /** From a standby whose application failed its writes when this process last served. Absent: it did not, or an older host. */

@@ -3,6 +3,7 @@ import { createColors } from "picocolors";
 import { rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
+import { differingCode, SAME_CODE_CURE } from "../cluster/differing-code.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { FORMATS } from "./format-table.ts";
@@ -103,6 +104,9 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   const unfit = shown.nodes.filter(({ pools }) => pools.some(isUnfit)).map(({ id }) => id);
   if (steps.length === 0 && unfit.length > 0)
     return `Hotspare itself is upgraded, but ${unfit.join(", ")} cannot take over: hotspare doctor says what to do`;
+  const differing = differingCode(shown.nodes.flatMap(({ id, pools }) => pools.map((pool) => ({ ...pool, host: id }))));
+  if (steps.length === 0 && differing.length > 0)
+    return `Hotspare itself is upgraded, but ${safeText(differing.join(", and "))}. To do: ${SAME_CODE_CURE}`;
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
   const hasUpdates = steps.some((step) => step.type === "update");

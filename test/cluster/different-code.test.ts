@@ -1,0 +1,41 @@
+/** An operator has deployed a new application to one host only, so a takeover would change the version. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { until } from "../until.ts";
+import { Nodes } from "./nodes.ts";
+
+const APP = `import { version } from "./version.mjs";\nexport default (app) => void app.get("/", () => version);\n`;
+const DIFFERENT = /the hosts run different code for pool main: \w{8} \(host-a\); \w{8} \(host-b\)/;
+
+test("doctor and upgrade check name hosts with different code, until the cure is followed", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "hotspare-code-"));
+  const deploy = (version: string): void =>
+    writeFileSync(join(folder, "version.mjs"), `export const version = "${version}";\n`);
+  writeFileSync(join(folder, "app.mjs"), APP);
+  deploy("v1");
+  const nodes = await Nodes.make({ hosts: 2, proxies: 1, app: join(folder, "app.mjs") });
+  onTestFinished(async () => {
+    await nodes.end();
+    rmSync(folder, { recursive: true });
+  });
+  const opened = (id: string): Promise<void> => until(async () => (await nodes.report(id)) !== null);
+  const restart = async (id: string): Promise<void> => {
+    await nodes.signal(id, "SIGTERM");
+    nodes.start(id);
+    await opened(id);
+  };
+  nodes.startAll();
+  await Promise.all([nodes.served(), opened("host-a"), opened("host-b")]);
+  expect(await nodes.output("doctor")).not.toContain("different code");
+
+  deploy("v2");
+  await restart("host-b");
+  expect(await nodes.output("doctor")).toMatch(DIFFERENT);
+  expect(await nodes.output("upgrade", "check")).toMatch(DIFFERENT);
+
+  await restart("host-a");
+  expect(await nodes.output("doctor")).not.toContain("different code");
+  expect(await nodes.output("upgrade", "check")).toContain("there is nothing left to do");
+});

@@ -1,0 +1,41 @@
+/** What the hash of an application's code covers. Each folder stands for one machine. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { codeHashOf } from "../../../../host/app/modules/code-hash.ts";
+
+const FILES: Readonly<Record<string, string>> = {
+  "app.ts": `import { a } from "./lib/a.ts";\nimport settings from "./settings.json";\n// import "./gone.ts";\n`,
+  "lib/a.ts": `import "../app.ts";\nconst old = require("./old");\nconst late = () => import("./late.mjs");\n`,
+  "lib/old/index.js": "module.exports = 1;\n",
+  "lib/late.mjs": "export default 1;\n",
+  "settings.json": "{}",
+  "unused.ts": "",
+};
+
+function machine(changed: Readonly<Record<string, string>> = {}): string {
+  const folder = mkdtempSync(join(tmpdir(), "hotspare-code-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  for (const [name, text] of Object.entries({ ...FILES, ...changed })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text);
+  }
+  return join(folder, "app.ts");
+}
+
+test.each(["app.ts", "lib/a.ts", "lib/old/index.js", "lib/late.mjs"])("a change of %s changes the hash", (name) => {
+  expect(codeHashOf([machine({ [name]: `${FILES[name]}// v2` })])).not.toBe(codeHashOf([machine()]));
+});
+
+test("another folder, other settings, unused files and line ends of Windows leave the hash as it is", () => {
+  const other = { "settings.json": `{"port":1}`, "unused.ts": "1", "lib/late.mjs": "export default 1;\r\n" };
+  expect(codeHashOf([machine(other)])).toBe(codeHashOf([machine()]));
+});
+
+test("the hash stays when the files change after the import, because the thread still runs the old code", () => {
+  const app = machine();
+  const loaded = codeHashOf([app]);
+  writeFileSync(app, "// v2");
+  expect(codeHashOf([app])).toBe(loaded);
+});
