@@ -6,13 +6,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
 
-const APP = `import { version } from "./version.mjs";\nexport default (app) => void app.get("/", () => version);\n`;
+const APP = `import { version } from "./version.mjs";\nexport * from "./version.mjs";\nexport default (app) => void app.get("/", () => version);\n`;
 const DIFFERENT = /the hosts run different code for pool main: \w{8} \(host-a\); \w{8} \(host-b\)/;
 
 test("doctor and upgrade check name hosts with different code, until the cure is followed", async () => {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-code-"));
-  const deploy = (version: string): void =>
-    writeFileSync(join(folder, "version.mjs"), `export const version = "${version}";\n`);
+  const deploy = (version: string, more = ""): void =>
+    writeFileSync(join(folder, "version.mjs"), `export const version = "${version}";\n${more}`);
   writeFileSync(join(folder, "app.mjs"), APP);
   deploy("v1");
   const nodes = await Nodes.make({ hosts: 2, proxies: 1, app: join(folder, "app.mjs") });
@@ -35,6 +35,14 @@ test("doctor and upgrade check name hosts with different code, until the cure is
   expect(await nodes.output("doctor")).toMatch(DIFFERENT);
   expect(await nodes.output("upgrade", "check")).toMatch(DIFFERENT);
 
+  // The cure must not lead the operator to the last host that can serve.
+  deploy("v3", `export const schema = [{ id: "typo", sql: "create tabel t (a)" }];\n`);
+  await restart("host-b");
+  await until(async () => (await nodes.output("doctor")).includes("schema entry typo: near"));
+  expect(await nodes.output("doctor")).not.toContain("different code");
+
+  deploy("v2");
+  await restart("host-b");
   await restart("host-a");
   expect(await nodes.output("doctor")).not.toContain("different code");
   expect(await nodes.output("upgrade", "check")).toContain("there is nothing left to do");

@@ -2,14 +2,22 @@
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 
 export const SAME_CODE_CURE =
-  "copy the same application to each machine, and restart the hosts that still run another one, standbys first";
+  "choose one version, and give it to the standbys first. Restart the last host with another version only when hotspare switchover has shown that the chosen one serves; see docs/upgrade.md, Your application";
 
 /** More names would hide the hosts. */
 const MAX_NAMES = 3;
 
-/** Returns a sentence for each way in which the hosts differ, because many pools may share an application. */
+/** Such a version has a finding of its own, whose cure needs a host with the other one. */
+const isInDoubt = ({ schemaProblem, untried, workerProblem, failedWrites }: PoolReport): boolean =>
+  (schemaProblem ?? untried ?? workerProblem ?? failedWrites) !== undefined;
+
+/**
+ * Returns a sentence for each way in which the hosts differ, because many pools may share an application. Returns none
+ * while a version is in doubt in any pool, because a restart changes the code of all pools of a host.
+ */
 export function differingCode(reported: readonly (PoolReport & { readonly host: string })[]): readonly string[] {
   const known = reported.filter(({ code }) => code !== undefined);
+  if (known.some(isInDoubt)) return [];
   const differing = [...Map.groupBy(known, ({ pool }) => pool)].flatMap(([pool, entries]) => {
     const shares = [...Map.groupBy(entries, ({ code }) => code)].map(
       ([code, same]) => `${code} (${same.map(({ host }) => host).join(", ")})`,
