@@ -131,10 +131,12 @@ const encrypted = (directory: string, key: string): HotspareError =>
     reason: `it is encrypted with the key ${key}. Name the file with that key in vault.key`,
   });
 
+export const MEMBERS_WITHOUT_VAULT = "have no vault";
+
 function missing({ directory: place }: VaultLocation, mayBeNew = false): HotspareError {
   const directory = placeLabel(place);
   // The usual text speaks of a share.
-  const message = `The ${directory} have no vault. If the cluster is new, run \`hotspare init\`. Otherwise check that their disks are mounted`;
+  const message = `The ${directory} ${MEMBERS_WITHOUT_VAULT}. If the cluster is new, run \`hotspare init\`. Otherwise check that their disks are mounted`;
   if (isOnMembers(place)) return new HotspareError("HS_VAULT_MISSING", { directory }, { message });
   if (isBucket(withoutKey(place)) && !mayBeNew)
     return new HotspareError(

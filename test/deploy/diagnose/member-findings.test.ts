@@ -56,6 +56,14 @@ describe("the doctor, about the members of the vault", () => {
     expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^check the network of this machine first/);
   });
 
+  it("says to wait, and blames no network, while hosts have not yet seen the vault that init has made", () => {
+    const reason = "The members host-a, host-b, proxy-3 have no vault. If the cluster is new, run `hotspare init`";
+    const probe = { ok: false, ageMs: 9000, latencyMs: 0, reason };
+    const hosts = facts().hosts.map((host) => ({ ...host, report: { ...host.report!, probe } }));
+    const found = diagnose(facts({ hosts, members: ["host-a", "host-b", "proxy-3"].map((id) => member(id)) }));
+    expect(found.find(({ text }) => text.includes("have no vault"))?.mend).toMatch(/^wait some seconds/);
+  });
+
   it("finds nothing in a vault that has none", () => {
     expect(memberFindings(facts())).toEqual([]);
   });

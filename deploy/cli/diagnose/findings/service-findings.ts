@@ -305,6 +305,10 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
     mend: "do that on its machine; the host can then take over without a restart",
   },
   {
+    unfit: new RegExp(`^${NO_DATA_YET}\\. This host waits`),
+    mend: "wait: this ends within 10 s after the host's start",
+  },
+  {
     unfit: new RegExp(`^${NO_DATA_YET}`),
     mend: "let the pool begin on one host; this one then follows without a restart",
   },

@@ -20,6 +20,7 @@ import {
   lastingError,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
+import { MEMBERS_WITHOUT_VAULT } from "../../../../shared/vault/vault-identity.ts";
 import { poolsOf } from "./odd-copy.ts";
 import { viewLines } from "./view-lines.ts";
 
@@ -301,6 +302,9 @@ export function vaultCure(facts: DoctorFacts, ofShare: string): string {
   // A member that the others do not trust cannot vote either.
   if (missing.length > 0 && strangers.length === 0)
     return `bring the missing members of the vault back: ${missing.join(" and ")}`;
+  // This command has just read the vault, and hosts look for it only every few seconds.
+  if (facts.vault.seen && strangers.length === 0 && reasons.some((reason) => reason?.includes(MEMBERS_WITHOUT_VAULT)))
+    return "wait some seconds, because the vault is there now";
   // Members that answer with a refusal have a network.
   const ofStrangers = strangers.length > 0 ? membersRemark(members).mend : null;
   return ofStrangers ?? `check the network to the members of the vault: ${members.map(({ id }) => id).join(", ")}`;
