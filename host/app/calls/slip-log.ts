@@ -11,7 +11,8 @@ import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
-import { unawaitedHelper } from "./source/unawaited-helper.ts";
+import { unawaitedHelper, unawaitedInHooks } from "./source/unawaited-helper.ts";
+import { applicationFiles } from "../../store/schema/entry-place.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
@@ -42,6 +43,11 @@ export const OBJECT_IN_TEXT = "an object has become a text in a value of an SQL 
 export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
+
+/** The pools of a thread share its modules, so one of them searches each file for hooks. */
+const searchedFiles = new Set<string>();
+/** A response waits for the search. The first response of the next route continues it. */
+const FILES_AT_ONCE = 100;
 
 /** Places whose calls end well are named once, and no more of them than this. */
 const MAX_PLACES = 1000;
@@ -180,7 +186,12 @@ export class SlipLog {
     if (route === null || this.#routes.has(route)) return;
     this.#routes.add(route);
     const missed = unawaitedHelper(route);
-    if (missed !== null) this.#log.warn({ ...missed, request }, HELPER_UNAWAITED);
+    if (missed !== null && this.#isNew(missed.place, HELPER_UNAWAITED))
+      this.#log.warn({ ...missed, request }, HELPER_UNAWAITED);
+    const files = [...applicationFiles()].filter((file) => !searchedFiles.has(file)).slice(0, FILES_AT_ONCE);
+    for (const file of files) searchedFiles.add(file);
+    for (const inHook of files.flatMap(unawaitedInHooks))
+      if (this.#isNew(inHook.place, HELPER_UNAWAITED)) this.#log.warn({ ...inHook }, HELPER_UNAWAITED);
   }
 
   /** A wrong call fails each time, so no `catch` or `Promise.allSettled` is meant for it. */

@@ -7,6 +7,8 @@ const MAX_FILES = 2000;
 /** The modules of applications that this thread has loaded. */
 const files = new Set<string>();
 
+export const applicationFiles = (): ReadonlySet<string> => files;
+
 export function noteApplicationFile(file: string): void {
   if (files.size < MAX_FILES) files.add(file);
 }

@@ -1,3 +1,5 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -10,6 +12,8 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { HandClock } from "../replica/hand-clock.ts";
+import { noteApplicationFile } from "../../../host/store/schema/entry-place.ts";
+import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { FakePoolAccess } from "./http/fake-pool-access.ts";
 
 let failed: unknown = null;
@@ -26,6 +30,7 @@ const register: App = (app) => {
   });
 };
 
+const folder = temporaryFolder();
 let lines: unknown[];
 let server: AppServer;
 const log = pino({}, { write: (line: string) => void lines.push(JSON.parse(line)) });
@@ -253,6 +258,20 @@ it("the host's log names a bug for which the application answers with 400, but n
   });
   for (const url of ["/bug", "/refusal"]) await own.fastify.inject(url);
   expect(lines).toMatchObject([{ path: "/bug" }]);
+});
+
+it("the host's log names a check without `await` in a hook of another file, once", async () => {
+  const file = join(folder, "guard.js");
+  writeFileSync(
+    file,
+    "async function isAdmin() {}\nexport async function guard(req) {\n  if (!isAdmin(req)) throw no;\n}",
+  );
+  noteApplicationFile(file);
+  const own = await serving(async (app) => void app.get("/a", () => "a").get("/b", () => "b"));
+  for (const url of ["/a", "/b"]) await own.fastify.inject(url);
+  expect(lines).toMatchObject([
+    { place: `${file}:3`, reason: expect.stringContaining("isAdmin(…) returns a promise") },
+  ]);
 });
 
 it("the primary's log names a cache that has kept the refusal of a standby", async () => {

@@ -54,6 +54,8 @@ function codeAt(place: string): { readonly bare: string; readonly at: number } {
   return { bare: source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)), at };
 }
 
+export const bareCode = (file: string): string => codeAt(`${file}:1:1`).bare;
+
 /** Returns the code before and behind the call at a place, and the call itself, without texts and comments. */
 export function aroundCall(place: string): readonly [before: string, behind: string, call: string] {
   const { bare, at } = codeAt(place);

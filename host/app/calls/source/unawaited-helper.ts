@@ -1,34 +1,64 @@
 /**
- * Finds a route that takes the promise of an `async` function for its result. No error shows that: a promise passes each
- * test, and its fields are `undefined`. It knows the functions that the file of the route defines or imports, and in doubt finds nothing.
+ * Finds a route or hook that takes the promise of an `async` function for its result. No error shows that: a promise passes each
+ * test, and its fields are `undefined`. It knows the functions that its file defines or imports, and in doubt finds nothing.
  */
 import { importedNames } from "./imported-functions.ts";
 import type { MissedValue } from "./missed-value.ts";
-import { aroundCall, sourceAt } from "./source-text.ts";
+import { aroundCall, bareCode, sourceAt } from "./source-text.ts";
 
 const ASYNC = /\basync function (\w+)|\bconst (\w+)\s*=\s*async\b/g;
 const ARGUMENTS = String.raw`\((?:[^()]|\([^()]*\))*\)`;
 const FIELD = String.raw`\??\.(?!then\b|catch\b|finally\b)\w`;
 
+/** The beginning of a hook, of a decorator, or of a function with a name that takes the request. */
+const HOOK = /\.(?:addHook|decorate)(?=\()|\b(?:function \w+|const \w+\s*=\s*(?:async\s*)?)(?=\((?:req|request)\b)/g;
+
 /** @param place of the route. */
 export function unawaitedHelper(place: string): MissedValue | null {
   const [before, behind, route] = aroundCall(place);
-  const code = `${before}${route}${behind}`;
+  return findMisuse(place, `${before}${route}${behind}`, { at: before.length, text: route });
+}
+
+/** The same for the hooks of a file. A check of access usually stands there, and a promise lets everybody pass. */
+export function unawaitedInHooks(file: string): readonly MissedValue[] {
+  const code = bareCode(file);
+  return [...code.matchAll(HOOK)].flatMap(({ 0: head, index }) => {
+    const at = index + head.length;
+    return findMisuse(file, code, { at, text: upToEnd(code.slice(at), head.startsWith(".") ? ")" : "}") }) ?? [];
+  });
+}
+
+/** Returns the code before that bracket closes all others. A function without a block ends with its statement. */
+function upToEnd(code: string, closing: string): string {
+  let depth = 0;
+  for (const { 0: token, index } of code.matchAll(/[(){};]/g)) {
+    if (token !== ";") depth += "({".includes(token) ? 1 : -1;
+    if (depth <= 0 && (token === closing || token === ";")) return code.slice(0, index);
+  }
+  return "";
+}
+
+/** @param code the whole file of `place`, of which only `part` is searched. */
+function findMisuse(
+  place: string,
+  code: string,
+  part: { readonly at: number; readonly text: string },
+): MissedValue | null {
   const definitions = (name: string): number =>
     code.match(new RegExp(String.raw`\b(?:function|const|let|var) ${name}\b(?!\s*=\s*require\()`, "g"))?.length ?? 0;
   const own = [...code.matchAll(ASYNC)].map(([, declared, assigned]) => {
     const name = declared ?? assigned ?? "";
     return { name, isAsync: () => definitions(name) === 1 };
   });
-  const imported = importedNames(place, route).filter(({ name }) => definitions(name) === 0);
+  const imported = importedNames(place, part.text).filter(({ name }) => definitions(name) === 0);
   for (const { name, isAsync } of [...own, ...imported]) {
-    const at = misusedAt(name, route);
+    const at = misusedAt(name, part.text);
     if (at === null || !isAsync()) continue;
     const line = sourceAt(place)
-      .slice(0, before.length + at)
+      .slice(0, part.at + at)
       .split("\n").length;
     return {
-      place: place.replace(/(?::\d+)+$/, `:${line}`),
+      place: `${place.replace(/(?::\d+)+$/, "")}:${line}`,
       reason: `${name}(…) returns a promise. Write \`await\` before it`,
     };
   }

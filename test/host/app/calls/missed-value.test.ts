@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, it } from "vitest";
 import { isChangeList } from "../../../../host/app/calls/dropped-jobs.ts";
 import { missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
-import { unawaitedHelper } from "../../../../host/app/calls/source/unawaited-helper.ts";
+import { unawaitedHelper, unawaitedInHooks } from "../../../../host/app/calls/source/unawaited-helper.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();
@@ -85,6 +85,20 @@ it.each([
   const file = join(folder, `route-${(files += 1)}.js`);
   writeFileSync(file, `async function find() {}\napp.get("/", async () => {\n${line}\n});\nif (find()) other();`);
   expect(unawaitedHelper(`${file}:2:5`)?.place ?? null).toBe(isNamed ? `${file}:3` : null);
+});
+
+it.each([
+  ['app.addHook("preHandler", async (req, reply) => {\n  if (!isAdmin(req)) return reply.code(403).send();\n});', true],
+  ['app.decorate("guard", async (r) => {\n  const user = isAdmin(r);\n  if (!user) throw no;\n});', true],
+  ["export async function guard(req, reply) {\n  if (!isAdmin(req)) return reply.code(403).send({});\n}", true],
+  ["const guard = async (request: FastifyRequest): Promise<void> => {\n  if (isAdmin(request)) return;\n};", true],
+  ["async function guard(req) {\n  if (!(await isAdmin(req))) throw no;\n}", false],
+  ["const guard = (req) => isAdmin(req);\nfunction other(isAdmin) { if (isAdmin()) return; }", false],
+  ['app.addHook("onClose", close);\nfunction other(isAdmin) { if (isAdmin()) return; }', false],
+])("the host names a check without `await` in the hook %j: %s", (hook, isNamed) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, `async function isAdmin(req) {}\n${hook}`);
+  expect(unawaitedInHooks(file).map(({ place }) => place)).toEqual(isNamed ? [`${file}:3`] : []);
 });
 
 it.each([
