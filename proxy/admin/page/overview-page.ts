@@ -176,11 +176,14 @@ const BY_NAME = new Intl.Collator("en", { numeric: true });
 
 type Served = Pick<PageParts, "status" | "events" | "nowMs">;
 
-/** Since when this proxy has seen the pool served by its present primary; `null`: since before it started. */
-function servedFor({ id, primary }: Pool, { events, nowMs }: Served): string | null {
-  const last = events.findLast(({ event }) => event.type === "served" && event.pool === id);
-  if (last?.event.type !== "served" || last.event.host !== primary) return null;
-  return spanText(Math.max(0, nowMs - last.atMs));
+/** For how long this proxy has seen the present term. The first one that it knows may be older than the proxy. */
+function servedFor({ id, primary, epoch }: Pool, { events, nowMs }: Served): string | null {
+  const terms = events.flatMap(({ event, atMs }) =>
+    event.type === "served" && event.pool === id ? [{ ...event, atMs }] : [],
+  );
+  const present = terms.find((term) => term.host === primary && term.epoch === epoch);
+  if (present === undefined) return null;
+  return `${present === terms[0] ? "at least " : ""}${spanText(Math.max(0, nowMs - present.atMs))}`;
 }
 
 /** A proxy begins its remark with the cause as one word. */

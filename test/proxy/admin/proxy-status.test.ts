@@ -233,6 +233,17 @@ test("the status says why a host is down now, and not why it became so", () => {
   expect(shown()).toMatch(/ rejected$/);
 });
 
+test("the page takes neither the start of its proxy nor a pause for the beginning of a term", () => {
+  const status = statusAt(new World().atWork());
+  const shown = (...terms: readonly (readonly [epoch: number, agoMs: number])[]): string => {
+    const served = { type: "served", pool: parsePoolId("main"), host: A, phases: null } as const;
+    const events = terms.map(([epoch, agoMs], number) => ({ number, atMs: -agoMs, event: { ...served, epoch } }));
+    return pageOf(status, null, events);
+  };
+  expect(shown([1, 39_000])).toContain(">for at least 39 s<");
+  expect(shown([0, 50_000], [1, 39_000], [1, 2000])).toContain(">for 39 s<");
+});
+
 test("the metrics count no failover when the same primary goes on after a pause", async () => {
   const register = new Registry();
   const status = statusAt(new World().atWork());
