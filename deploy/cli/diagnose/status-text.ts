@@ -39,10 +39,7 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
   const { bold, yellow } = createColors(colours);
   const source = {
     proxies: "",
-    hosts:
-      status.proxies.length > 0 && status.proxies.every(({ reason }) => reason?.includes(ONLY_THERE))
-        ? " (no proxy can be asked from this machine: reported by the hosts)"
-        : " (no proxy answers: reported by the hosts)",
+    hosts: ` (${unaskedText(status)}: reported by the hosts)`,
     nobody: " (no node answers)",
   }[status.source];
   const tables = [poolTable(status, look), hostTable(status, look), proxyTable(status, look)];
@@ -206,4 +203,13 @@ function healthText(health: string, colours: boolean): string {
   const { green, red, yellow } = createColors(colours);
   const colour = { up: green, down: red }[health] ?? yellow;
   return colour(health);
+}
+
+/** A proxy that only its own machine can ask may serve all clients. */
+function unaskedText({ proxies }: ClusterStatus): string {
+  const elsewhere = proxies.filter(({ reason }) => reason?.includes(ONLY_THERE)).length;
+  if (elsewhere === 0) return "no proxy answers";
+  return elsewhere === proxies.length
+    ? "no proxy can be asked from this machine"
+    : "no proxy answers here, and the others can be asked only on their machines";
 }

@@ -334,6 +334,14 @@ describe("status", () => {
     expect((await status(file)).out).toContain("no proxy can be asked from this machine");
   });
 
+  test("does not say that no proxy answers if the one here is down, and the other cannot be asked", async () => {
+    const host = await listener({ "/health": { host: "host-1", version: "0.1.0", pools: [] } });
+    const file = configOf([await nobody(), await nobody()], [host]);
+    const elsewhere = `$&, advertise: "192.0.2.7:8080", gossip: "192.0.2.7:8090"`;
+    writeFileSync(file, readFileSync(file, "utf8").replace(/id: proxy-2.*?admin: "127[^"]*"/, elsewhere));
+    expect((await status(file)).out).toContain("the others can be asked only on their machines");
+  });
+
   test("fails if no proxy runs that could have the floating address", async () => {
     const pools = [{ pool: "main", role: "primary", serving: true, epoch: 1, slot: 9, lagMs: 0, alarm: null }];
     const file = configOf(
