@@ -48,8 +48,8 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
   const [lost, moving] = [lostFindings(view), takingOver(view).map(withEvents)];
   const rest = [
-    ...(moving.length > 0 ? [] : lost),
     ...rejections,
+    ...(moving.length > 0 ? [] : lost),
     ...memberFindings(view),
     ...(cutOff.length > 0 ? [] : addressFindings(view, around)).map(withEvents),
     ...withoutSuccessor(view, around),
@@ -119,6 +119,8 @@ function nextText(pools: readonly PoolStatus[]): string {
 /** A standby that has caught up is this far behind at most, also in a bucket with the default `poll`. */
 const CAUGHT_UP_MS = 5000;
 const QUICK_START_MS = 1000;
+/** Each pool has a takeover of its own, and they share the processors. */
+const FEW_POOLS = 8;
 
 /** By the slowest pool. */
 function whenText(pools: readonly PoolStatus[]): string {
@@ -127,6 +129,8 @@ function whenText(pools: readonly PoolStatus[]): string {
   if (entriesMs > 0) return `after about ${spanText(entriesMs)} for new schema entries`;
   const startMs = Math.max(0, ...next.map((standby) => standby.startMs ?? 0));
   if (startMs > QUICK_START_MS) return `after about ${spanText(startMs)} for the start of the server`;
+  const most = Math.max(...[...Map.groupBy(pools, ({ primary }) => primary).values()].map(({ length }) => length));
+  if (most > FEW_POOLS) return `up to ${most} pools, which may take half a minute or more on small machines`;
   return next.some(({ lagMs }) => lagMs > CAUGHT_UP_MS)
     ? "after catching up with the journal"
     : "within about a second";

@@ -7,13 +7,17 @@ import { passingError, trouble, warning } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
 import { vaultAway } from "./pool-findings.ts";
 
+/** Of pools in a headline. */
+const MAX_NAMES = 5;
+
 /** After a rename in all copies of the configuration everything is served, and yet clients miss their data. */
 export function lostFindings({ lostPools = [] }: JudgedView): readonly Finding[] {
   const because = "The doctor knows how much there is, and whether another pool has taken its place.";
   if (lostPools.length === 0) return [];
+  const more = lostPools.length > MAX_NAMES ? " and others" : "";
   return [
     warn(
-      `The vault still holds ${lostPoolsName(lostPools)}, which no configuration names.`,
+      `The vault still holds ${lostPoolsName(lostPools.slice(0, MAX_NAMES))}${more}, which no configuration names.`,
       "Nobody serves that data. If a pool was renamed, clients find an empty one instead.",
       step("See how to get the data.", because, "hotspare doctor"),
     ),

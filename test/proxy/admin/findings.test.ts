@@ -97,6 +97,23 @@ describe("the status page begins with", () => {
     expect(findings({ ...status, pools })[0]?.steps[0]?.because).toContain("Delete nothing in that folder");
   });
 
+  test("the number of pools that would move, in place of a promise of one second", () => {
+    const status = statusOf(followed());
+    const pools = Array.from({ length: 93 }, (_, at) => ({ ...status.pools[0]!, id: `p${at}` }));
+    expect(findings({ ...status, pools })[0]?.detail).toContain("would take over up to 93 pools, which may take half");
+  });
+
+  test("a rejected certificate, and not the pools that were taken out, of which it names a few", () => {
+    const status = statusOf(followed());
+    const certificates = [{ reason: "tls.control.cert: the certificate of CN=m expired on Monday", isRejected: true }];
+    const hosts = status.hosts.map((host) => (host.id === B ? { ...host, certificates } : host));
+    const lostPools = Array.from({ length: 32 }, (_, at) => `p${at}`);
+    expect(findings({ ...status, hosts, lostPools }).map(({ headline }) => headline)).toEqual([
+      "Nodes reject a certificate.",
+      "The vault still holds the pools p0, p1, p2, p3, p4 and others, which no configuration names.",
+    ]);
+  });
+
   test("the data of a renamed pool, and not the takeover of the empty one", () => {
     const status = statusOf(followed());
     const pools = status.pools.map((pool) => ({ ...pool, state: "taking-over" as const }));
