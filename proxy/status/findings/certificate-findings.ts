@@ -6,11 +6,8 @@ import { sentence, step, warn, type Finding } from "./finding.ts";
 import { lastingError, passingError, setClockOf, trouble, warning, type FindingLine } from "./finding-line.ts";
 import type { Around, JudgedView } from "./judged-view.ts";
 
-const REPLACE = step(
-  "Replace the certificate and its key.",
-  "Nodes apply them within seconds, without a restart. docs/tls.md says how to make them. If the certificate is good by today's date, set the clock of that machine instead.",
-  "hotspare doctor",
-);
+const APPLIED = "Nodes apply them within seconds, without a restart. docs/tls.md says how to make them.";
+const OR_CLOCK = " If the certificate is good by today's date, set the clock of that machine instead.";
 
 const ADD_CA = "add the new CA to the ca files of all other machines, unless they have it. This warning ends by itself";
 
@@ -126,8 +123,11 @@ function finding(concerns: readonly Concern[], headline: string, around: Around)
   const texts = [...Map.groupBy(concerns, ({ reason }) => reason)].map(
     ([reason, same]) => `${reason} (${same.map(({ id }) => id).join(", ")})`,
   );
+  const how = `${APPLIED}${concerns.some(({ reason }) => /expire/i.test(reason)) ? OR_CLOCK : ""}`;
   const cures = [...new Set(concerns.map(caCure))].map((cure) =>
-    cure === null ? REPLACE : step(sentence(cure), "", "hotspare doctor"),
+    cure === null
+      ? step("Replace the certificate and its key.", how, "hotspare doctor")
+      : step(sentence(cure), "", "hotspare doctor"),
   );
   return [{ ...warn(headline, `${texts.join("; ")}.`, ...cures), lines: linesOf(concerns, around) }];
 }
@@ -139,7 +139,7 @@ function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Aroun
     const [first] = same;
     if (first === undefined) return [];
     const names = [...new Set(same.map(({ id }) => id))].join(", ");
-    const keys = [...new Set(same.map(({ reason }) => keysIn(reason)))].join(", ");
+    const keys = [...new Set(same.flatMap(({ reason }) => keysIn(reason).split(", ")))].join(", ");
     const replace = `replace the files of ${keys} on the machine of ${names}: nodes apply them within seconds`;
     const mend = certificateCure(first.reason) ?? caCure(first) ?? replace;
     const text = `${names}: ${first.reason}`;

@@ -482,6 +482,20 @@ describe("the status page begins with", () => {
     expect(found?.steps).toMatchObject([{ order: expect.stringMatching(order) }]);
   });
 
+  test("each file once, and no clock, for a key that does not belong to its certificate", () => {
+    const status = statusOf(followed());
+    const keys = ["tls.control.cert, tls.data.cert", "tls.admin.cert, tls.control.cert"];
+    const hosts = status.hosts.map((host, at) => ({
+      ...host,
+      certificates: keys
+        .slice(at, at + 1)
+        .map((key) => ({ reason: `${key}: the key does not match`, isRejected: false })),
+    }));
+    const [finding] = findings({ ...status, hosts });
+    expect(finding?.lines?.[0]?.mend).toContain("of tls.control.cert, tls.data.cert, tls.admin.cert on the");
+    expect(JSON.stringify(finding?.steps)).not.toContain("clock");
+  });
+
   test("an outage if clients reject the certificate files of all proxies, and a warning if one is left", () => {
     const status = statusOf(followed());
     const certificates = [{ reason: "tls.public.cert: the certificate of CN=a expired on 2026", isRejected: true }];
