@@ -53,6 +53,7 @@ const SEARCHES: readonly LongPart[] = [
   { name: "simulate", needs: "", args: (minutes) => simulation(minutes) },
   { name: "simulate-cores", needs: "", args: (minutes) => simulation(minutes, "--cores") },
   { name: "simulate-plots", needs: "", args: (minutes) => simulation(minutes, "--plots") },
+  { name: "simulate-members", needs: "", args: (minutes) => simulation(minutes, "--members") },
   { name: "chaos-run", needs: CHAOS, args: (minutes) => ["test/chaos/main.ts", "--minutes", String(minutes)] },
   {
     name: "chaos-requests-run",
@@ -60,6 +61,7 @@ const SEARCHES: readonly LongPart[] = [
     args: (minutes) => ["test/chaos/requests/main.ts", "--minutes", String(minutes)],
   },
   { name: "model", needs: "", args: () => ["test/model/main.ts", "--bounds", "large"] },
+  { name: "zstd-napi", needs: "a C++ compiler", args: () => ["test/zstd-napi/run.ts"] },
   { name: "object-store", needs: "ceph-mon, ceph-osd, ceph-common, radosgw", args: () => ["test/s3/run.ts"] },
 ];
 
