@@ -39,7 +39,7 @@ async function copyAll(other: MemberAccess, { member, onRepaired }: FollowOption
     const hasMore = await copyNews(other, member);
     member.inspect();
     await repair(other, member);
-    for (const name of member.takeRepaired()) onRepaired?.(name);
+    for (const name of [...(await mendParts(other, member)), ...member.takeRepaired()]) onRepaired?.(name);
     return hasMore;
   } catch (error) {
     if (isFullDisk(error)) return false;
@@ -107,10 +107,10 @@ async function copyParts(
 ): Promise<boolean> {
   const { value } = accepted;
   const last = Math.ceil(size / PART_BYTES) - 1;
-  for (let index = 0; index <= last && !member.hasValue(value); index += 1) {
+  for (let index = 0; index <= last && !member.values.has(value); index += 1) {
     const heard = await other.ask("readPart", { value, index }, ANY);
     if (heard === null || "refused" in heard.answer || !heard.answer.isOk) return false;
-    member.writePart({ value, index }, heard.body, index === last);
+    member.values.write({ value, index }, heard.body, index === last);
   }
   return true;
 }
@@ -123,4 +123,15 @@ async function repair(other: MemberAccess, member: Member): Promise<void> {
     const { accepted, size } = heard.answer;
     if (accepted !== null) await copy(other, member, { name, accepted, size });
   }
+}
+
+/** Replaces parts of large values that this disk has damaged. Returns the names of their files. */
+async function mendParts(other: MemberAccess, { values }: Member): Promise<readonly string[]> {
+  const mended: string[] = [];
+  for (const part of values.damaged) {
+    const heard = await other.ask("readPart", part, ANY);
+    if (heard === null || "refused" in heard.answer || !heard.answer.isOk) continue;
+    if (values.mend(part, heard.body)) mended.push(`values/${part.value}`);
+  }
+  return mended;
 }

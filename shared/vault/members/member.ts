@@ -25,7 +25,7 @@ import {
 import { PUT_BACK } from "./member-states.ts";
 import { accept, FAST, isSameVote, promise } from "./register.ts";
 import { isFullDisk, MIN_FREE_BYTES, Reserve } from "./reserve.ts";
-import { ValueFiles, type Part } from "./value-files.ts";
+import { ValueFiles } from "./value-files.ts";
 import { tell, VoteStore } from "./vote-store.ts";
 
 export interface Received {
@@ -76,9 +76,9 @@ export class Member {
   isUnchecked = false;
   /** The id of this disk. */
   readonly disk: string;
+  readonly values: ValueFiles;
   readonly #options: MemberOptions;
   readonly #store: VoteStore;
-  readonly #values: ValueFiles;
   readonly #listeners = new Set<(folder: string) => void>();
   /** Names whose value the disk has damaged. */
   readonly #damaged = new Set<string>();
@@ -97,7 +97,7 @@ export class Member {
     const { folder, io, random, segmentBytes, reserveBytes = RESERVE_BYTES } = options;
     this.#options = options;
     this.#store = new VoteStore({ folder: `${folder}/votes`, io, ...(segmentBytes !== undefined && { segmentBytes }) });
-    this.#values = new ValueFiles(`${folder}/values`, io);
+    this.values = new ValueFiles(`${folder}/values`, io);
     const known = this.#store.kept(DISK);
     if (known === null) this.#store.keep(DISK, 1, Buffer.from(random.bytes(DISK_BYTES).toString("hex")));
     this.disk = (known ?? this.#store.kept(DISK))?.bytes.toString() ?? "";
@@ -178,6 +178,7 @@ export class Member {
   /** Reads some old values, so that damage is found while others still have them. A start checks only the votes. */
   inspect(): void {
     for (const name of this.#unread.splice(-INSPECTED)) this.#tellWhole(name, true);
+    this.values.inspect();
   }
 
   /** Names whose value is to be copied again from another member. */
@@ -206,14 +207,6 @@ export class Member {
     if (bytes === null) this.#tellWhole(name, true);
     else if (this.#damaged.delete(name) && this.#store.read(before) === null) this.#repaired.push(name);
     this.#decide(name);
-  }
-
-  hasValue(value: string): boolean {
-    return this.#values.has(value);
-  }
-
-  writePart(part: Part, bytes: Uint8Array, isLast: boolean): void {
-    this.#values.write(part, bytes, isLast);
   }
 
   close(): void {
@@ -272,9 +265,9 @@ export class Member {
       }
       case "writePart":
         if (this.#isFull) return { answer: FULL };
-        return { answer: { isOk: this.#values.write(request.asked, body, request.asked.isLast) } };
+        return { answer: { isOk: this.values.write(request.asked, body, request.asked.isLast) } };
       case "readPart": {
-        const part = this.#values.read(request.asked);
+        const part = this.values.read(request.asked);
         return { answer: { isOk: part !== null }, ...(part && { body: part }) };
       }
       case "sweep":
@@ -314,7 +307,7 @@ export class Member {
     if (before.decided > 0 || isSameVote(before, vote)) return { answer: tell(before, true) };
     // A value in the fast ballot needs this disk only if another one refuses it, too. Then it comes again in a higher one.
     if (this.#isFull && (ballot === FAST || this.#reserve.share < VOTES_SHARE)) return { answer: FULL };
-    if (size !== body.length && !this.#values.has(value))
+    if (size !== body.length && !this.values.has(value))
       return { answer: { refused: "damaged", reason: "it lacks a part of the value" } };
     this.#store.save(name, vote, { size, bytes: body });
     return { answer: tell(this.#store.find(name), true) };
@@ -325,7 +318,7 @@ export class Member {
     const vote = this.#store.find(name);
     const bytes = this.#store.read(vote);
     const isElsewhere = bytes?.length === 0 && vote.size > 0;
-    if (bytes !== null && (!isElsewhere || this.#values.has(vote.accepted?.value ?? "")))
+    if (bytes !== null && (!isElsewhere || this.values.has(vote.accepted?.value ?? "")))
       return { answer: tell(vote, isOk), body: bytes };
     this.#damaged.add(name);
     return { answer: { refused: "damaged", reason: "its disk has damaged the value" } };
@@ -340,10 +333,10 @@ export class Member {
   #remove(name: string): boolean {
     const { accepted } = this.#store.find(name);
     const isGone = this.#store.remove(name);
-    if (accepted !== null && this.#values.has(accepted.value)) {
+    if (accepted !== null && this.values.has(accepted.value)) {
       // Otherwise a power cut could bring the name back without its value.
       this.#store.sync();
-      this.#values.remove(accepted.value);
+      this.values.remove(accepted.value);
     }
     return isGone;
   }
@@ -359,11 +352,11 @@ export class Member {
     const nowMs = this.#options.clock.monotonicMs();
     const probes = this.#store.list(temporaryFolder).votes.map(([leaf]) => `${temporaryFolder}/${leaf}`);
     const needed = this.#store.largeValues();
-    const values = this.#values.names().filter((value) => !needed.has(value));
+    const values = this.values.names().filter((value) => !needed.has(value));
     this.#unneeded = new Map([...probes, ...values].map((name) => [name, this.#unneeded.get(name) ?? nowMs]));
     const old = [...this.#unneeded].flatMap(([name, sinceMs]) => (nowMs - sinceMs >= olderThanMs ? [name] : []));
     for (const name of old) if (probes.includes(name)) this.#remove(name);
-    for (const name of old) this.#values.remove(name);
+    for (const name of old) this.values.remove(name);
     return old.length;
   }
 

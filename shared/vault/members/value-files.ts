@@ -1,7 +1,7 @@
 /**
  * The large values of a member, each in a file of its own: images of checkpoints and contents of files. They arrive in
  * parts, and are durable under their name before anybody votes for them. Each part has a checksum, so that a reader asks
- * another member if this disk has damaged it.
+ * another member if this disk has damaged it, and the member can copy that part again.
  */
 import { constants } from "node:fs";
 import { crc32 } from "node:zlib";
@@ -20,6 +20,7 @@ export interface Part {
 }
 
 const CRC_BYTES = 4;
+const STORED_BYTES = CRC_BYTES + PART_BYTES;
 const FILE_MODE = 0o600;
 const UNFINISHED = ".unfinished";
 const { O_CREAT, O_RDONLY, O_WRONLY } = constants;
@@ -27,6 +28,9 @@ const { O_CREAT, O_RDONLY, O_WRONLY } = constants;
 export class ValueFiles {
   readonly #folder: string;
   readonly #io: DirectoryIo;
+  /** The next part of each value that the disk had at the start, and that was not read to its end since. */
+  readonly #unread: Part[];
+  #damaged: readonly Part[] = [];
 
   /** Deletes unfinished values, because a power cut may have torn them. @throws a system error */
   constructor(folder: string, io: DirectoryIo) {
@@ -34,6 +38,31 @@ export class ValueFiles {
     this.#io = io;
     makeFolder(folder, io);
     for (const name of io.readdirSync(folder)) if (name.endsWith(UNFINISHED)) io.unlinkSync(this.#path(name));
+    this.#unread = this.names().map((value) => ({ value, index: 0 }));
+  }
+
+  /** Parts that are to be copied again from another member. */
+  get damaged(): readonly Part[] {
+    return this.#damaged;
+  }
+
+  /** Reads one old part, so that damage is found while others still have it. @throws a system error */
+  inspect(): void {
+    const part = this.#unread.pop();
+    if (part === undefined || !this.#reaches(part)) return;
+    this.read(part);
+    this.#unread.push({ ...part, index: part.index + 1 });
+  }
+
+  /** Overwrites a damaged part. Returns `false` if it is none any more. @throws a system error */
+  mend(part: Part, bytes: Uint8Array): boolean {
+    if (!this.#damaged.includes(part)) return false;
+    this.#with(this.#path(part.value), O_WRONLY, (fd) => {
+      writeAll(fd, withChecksum(bytes), part.index * STORED_BYTES, this.#io);
+      this.#io.fdatasyncSync(fd);
+    });
+    this.#damaged = this.#damaged.filter((other) => other !== part);
+    return true;
   }
 
   /**
@@ -44,13 +73,10 @@ export class ValueFiles {
     const path = this.#path(value);
     if (this.#sizeOf(path) !== null) return true;
     const unfinished = `${path}${UNFINISHED}`;
-    const offset = index * (PART_BYTES + CRC_BYTES);
+    const offset = index * STORED_BYTES;
     if ((this.#sizeOf(unfinished) ?? 0) < offset) return false;
-    const part = Buffer.alloc(CRC_BYTES + bytes.length);
-    part.writeUInt32BE(crc32(bytes));
-    part.set(bytes, CRC_BYTES);
     this.#with(unfinished, O_WRONLY | O_CREAT, (fd) => {
-      writeAll(fd, part, offset, this.#io);
+      writeAll(fd, withChecksum(bytes), offset, this.#io);
       if (isLast) this.#io.fdatasyncSync(fd);
     });
     if (!isLast) return true;
@@ -65,9 +91,9 @@ export class ValueFiles {
 
   /** Returns `null` if the part is not here, or damaged. @throws a system error */
   read({ value, index }: Part): Buffer | null {
-    if (!this.has(value)) return null;
-    return this.#with(this.#path(value), O_RDONLY, (fd) => {
-      const bytes = Buffer.allocUnsafeSlow(CRC_BYTES + PART_BYTES);
+    if (!this.#reaches({ value, index })) return null;
+    const found = this.#with(this.#path(value), O_RDONLY, (fd) => {
+      const bytes = Buffer.allocUnsafeSlow(STORED_BYTES);
       const offset = index * bytes.length;
       let done = 0;
       for (let count = -1; count !== 0 && done < bytes.length; done += count)
@@ -75,9 +101,13 @@ export class ValueFiles {
       const part = bytes.subarray(CRC_BYTES, done);
       return done >= CRC_BYTES && crc32(part) === bytes.readUInt32BE() ? part : null;
     });
+    if (found === null && !this.#damaged.some((part) => part.value === value && part.index === index))
+      this.#damaged = [...this.#damaged, { value, index }];
+    return found;
   }
 
   remove(value: string): void {
+    this.#damaged = this.#damaged.filter((part) => part.value !== value);
     for (const path of [this.#path(value), `${this.#path(value)}${UNFINISHED}`])
       if (this.#sizeOf(path) !== null) this.#io.unlinkSync(path);
   }
@@ -85,6 +115,10 @@ export class ValueFiles {
   /** Returns all values, also unfinished ones. */
   names(): readonly string[] {
     return this.#io.readdirSync(this.#folder).map((name) => name.replace(UNFINISHED, ""));
+  }
+
+  #reaches({ value, index }: Part): boolean {
+    return (this.#sizeOf(this.#path(value)) ?? 0) > index * STORED_BYTES;
   }
 
   #sizeOf(path: string): number | null {
@@ -108,4 +142,11 @@ export class ValueFiles {
   #path(value: string): string {
     return `${this.#folder}/${value}`;
   }
+}
+
+function withChecksum(bytes: Uint8Array): Buffer {
+  const part = Buffer.alloc(CRC_BYTES + bytes.length);
+  part.writeUInt32BE(crc32(bytes));
+  part.set(bytes, CRC_BYTES);
+  return part;
 }

@@ -74,8 +74,8 @@ export class MemberFaults {
 
   /** With a second lost disk, data may be gone for good. So may a damaged value that only two members had. */
   #whileAllVote(act: () => void): void {
-    const isWhole = ({ votes, member }: SimMember): boolean =>
-      votes && this.#atRisk.every((name) => member?.knows(name) === true);
+    const isWhole = ({ votes, isMended, member }: SimMember): boolean =>
+      votes && isMended && this.#atRisk.every((name) => member?.knows(name) === true);
     if (this.#members.every(isWhole)) act();
   }
 

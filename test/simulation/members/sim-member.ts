@@ -36,6 +36,7 @@ export class SimMember {
   #following = new AbortController();
   #waiting: Waiting[] = [];
   #isDamaged = false;
+  readonly #flipped = new Map<DiskFile, { readonly at: number; readonly byte: number }>();
   /** Counts the lives of its process. */
   life = 0;
 
@@ -113,6 +114,14 @@ export class SimMember {
     this.#disk.roomBytes = isFull ? LAST_ROOM_BYTES : Infinity;
   }
 
+  /** Whether no large value on its disk still has the bit that `damage` has changed. */
+  get isMended(): boolean {
+    return [...filesIn(this.#disk.root)].every(([, file]) => {
+      const { at = 0, byte = null } = this.#flipped.get(file) ?? {};
+      return byte === null || file.bytes[at] !== byte;
+    });
+  }
+
   /** Changes one bit of something old. Returns `false` if there is nothing. */
   damage(): boolean {
     const { dice, log } = this.#world;
@@ -124,6 +133,7 @@ export class SimMember {
     bytes[at] = (bytes[at] ?? 0) ^ (1 << dice.whole(0, 7));
     this.#disk.setBytes(file, bytes);
     this.#disk.sync(file);
+    if (!name.startsWith("/votes/")) this.#flipped.set(file, { at, byte: bytes[at] });
     this.#isDamaged = true;
     log.add(this.id, "has a damaged disk", { name, at });
     log.note("damage");

@@ -13,8 +13,11 @@ test.each([
   for (let seed = from; seed < from + count; seed += 1) expect((await simulate({ seed })).failure?.text ?? "").toBe("");
 });
 
-test("no disk is lost while it has the only whole copy of a value that another disk has damaged", async () => {
-  expect((await simulate({ seed: 246_506_970 })).failure?.text ?? "").toBe("");
+test.each([
+  [246_506_970, "a disk was lost while it had the only whole copy of a value"],
+  [5004, "no member repaired a large value, so that two disks had damaged it when the third was lost"],
+])("seed %i: %s", async (seed) => {
+  expect((await simulate({ seed })).failure?.text ?? "").toBe("");
 });
 
 test("the same seed gives the same vault, to the last event", async () => {

@@ -1,5 +1,5 @@
 /** A vault on the disks of three members: its contract, and what happens when a member is away or loses its disk. */
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, onTestFinished, test } from "vitest";
 import type { NodeId, PoolId } from "../../../../shared/ids.ts";
@@ -222,6 +222,21 @@ describe("a vault on the disks of three members", () => {
     await members.begin(third);
     await until(() => members.warnings.some((text) => text.startsWith("this disk had damaged a value")));
     await until(() => has(0));
+  });
+
+  test("a member finds a damaged part of a large value after its start, and copies it again", async () => {
+    const members = await start();
+    const third = members.ids[2]!;
+    await members.open().put(record(0), Buffer.alloc(1_500_000, "large"));
+    const folder = join(members.folder, third, "values");
+    await until(() => readdirSync(folder).some((name) => !name.includes(".")));
+    await members.stop(third);
+    const file = join(folder, readdirSync(folder)[0]!);
+    const whole = readFileSync(file);
+    writeFileSync(file, Buffer.from(whole).fill(0, 1_200_000, 1_200_010));
+    await members.begin(third);
+    await until(() => members.warnings.some((text) => text.startsWith("this disk had damaged a value")));
+    expect(readFileSync(file).equals(whole)).toBe(true);
   });
 
   describe("one disk has damaged a value that the second member never had", () => {
