@@ -1,5 +1,6 @@
 /** The events of a proxy outlive its process, within a bound, whatever happens to the file. */
-import { appendFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -25,8 +26,11 @@ function start(file: string) {
   };
 }
 
+/** The proxy may rename the file at any moment. */
+const textIn = (file: string): Promise<string> => readFile(file, "utf8").catch(() => "");
+
 const written = (file: string, text: string): Promise<void> =>
-  until(() => [file, `${file}.old`].some((one) => existsSync(one) && readFileSync(one, "utf8").includes(text)));
+  until(async () => (await textIn(file)).includes(text) || (await textIn(`${file}.old`)).includes(text));
 
 test("a proxy has the events of its last process, also behind a line that a power cut has broken", async () => {
   const file = newFile();
