@@ -92,15 +92,7 @@ export class ValueFiles {
   /** Returns `null` if the part is not here, or damaged. @throws a system error */
   read({ value, index }: Part): Buffer | null {
     if (!this.#reaches({ value, index })) return null;
-    const found = this.#with(this.#path(value), O_RDONLY, (fd) => {
-      const bytes = Buffer.allocUnsafeSlow(STORED_BYTES);
-      const offset = index * bytes.length;
-      let done = 0;
-      for (let count = -1; count !== 0 && done < bytes.length; done += count)
-        count = this.#io.readSync(fd, bytes, done, bytes.length - done, offset + done);
-      const part = bytes.subarray(CRC_BYTES, done);
-      return done >= CRC_BYTES && crc32(part) === bytes.readUInt32BE() ? part : null;
-    });
+    const found = this.#checked({ value, index });
     if (found === null && !this.#damaged.some((part) => part.value === value && part.index === index))
       this.#damaged = [...this.#damaged, { value, index }];
     return found;
@@ -115,6 +107,24 @@ export class ValueFiles {
   /** Returns all values, also unfinished ones. */
   names(): readonly string[] {
     return this.#io.readdirSync(this.#folder).map((name) => name.replace(UNFINISHED, ""));
+  }
+
+  /** An unreadable sector counts as damage. Otherwise `inspect` would end the member after each start. */
+  #checked({ value, index }: Part): Buffer | null {
+    try {
+      return this.#with(this.#path(value), O_RDONLY, (fd) => {
+        const bytes = Buffer.allocUnsafeSlow(STORED_BYTES);
+        const offset = index * bytes.length;
+        let done = 0;
+        for (let count = -1; count !== 0 && done < bytes.length; done += count)
+          count = this.#io.readSync(fd, bytes, done, bytes.length - done, offset + done);
+        const part = bytes.subarray(CRC_BYTES, done);
+        return done >= CRC_BYTES && crc32(part) === bytes.readUInt32BE() ? part : null;
+      });
+    } catch (error) {
+      if (systemCode(error) === "EIO") return null;
+      throw error;
+    }
   }
 
   #reaches({ value, index }: Part): boolean {
