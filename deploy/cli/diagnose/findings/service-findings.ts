@@ -306,7 +306,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   },
   {
     unfit: new RegExp(`^${NO_DATA_YET}\\. This host waits`),
-    mend: "wait: this ends within 10 s after the host's start",
+    mend: "wait some seconds: the host waits only briefly after its start",
   },
   {
     unfit: new RegExp(`^${NO_DATA_YET}`),
