@@ -153,7 +153,13 @@ export class AppPool implements Pool {
     // Without its name, each write of a loop would count as a repetition of the first.
     if (typeof nameOrRun === "number" || typeof nameOrRun === "bigint")
       throw misuse("a name is a text: pass String(id)");
-    const run = this.#checked(given, { isWrite: true, trace, request: this.#lineOf(from) });
+    const scope = typeof from === "object" && from !== null ? this.scopeOf(from) : null;
+    const run = this.#checked(given, {
+      isWrite: true,
+      trace,
+      request: scope?.line ?? null,
+      status: () => scope?.status,
+    });
     this.#checkOpen();
     const { value, lsn, replayed } = await (from === null || typeof from === "string"
       ? this.#commit(PoolCalls.present, { key: from === null ? null : textKey(from, name), run, origin: NO_REQUEST })

@@ -100,6 +100,10 @@ export class RequestScope {
     return this.#reply.sent;
   }
 
+  get status(): number {
+    return this.#reply.statusCode;
+  }
+
   /** For people: `DELETE /orders`. */
   get line(): string {
     return lineOf(this.#request.raw);

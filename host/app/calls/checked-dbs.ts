@@ -20,6 +20,8 @@ export interface DbUse {
   readonly isWrite: boolean;
   /** Method and path; `null`: the call has no request. */
   readonly request: string | null;
+  /** The status that the response to that request has at present. */
+  readonly status?: () => number | undefined;
   /** Whether the last run of the function has returned a value. */
   isDone?: boolean;
 }
@@ -29,6 +31,8 @@ interface Call {
   readonly given: (...values: never[]) => unknown;
   readonly request: string | null;
   readonly isWrite: boolean;
+  /** Whether the function itself has given the response the status of an error. */
+  readonly hasRefused: () => boolean;
   isOver: boolean;
   hasUsedDb: boolean;
   /** Whether a statement of it may have inserted a row. */
@@ -48,6 +52,7 @@ const MAX_STATEMENTS = 1000;
 const DEFERS = /\basync\b|\.then\(/;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
+const CHANGES = /^\s*(?:insert|replace|update|delete)\b/i;
 const SELECTS = /^\s*select\b/i;
 const UPSERTS = /\bdo\s+update\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
@@ -74,6 +79,7 @@ export class CheckedDbs {
   #numberTexts = 0;
   #unreadQueries = 0;
   #doubtfulIds = 0;
+  #refusedChanges = 0;
 
   constructor(slips: SlipLog, isOfUser: boolean) {
     this.#isOfUser = isOfUser;
@@ -85,10 +91,13 @@ export class CheckedDbs {
    * @throws what it throws, also inside an async function; HS_WRITE_ASYNC, HS_WRITE_MISUSE if it leaves statements undone
    */
   run<Second, Value>(given: (db: Db, second: Second) => Value, db: Db, second: Second, use: DbUse): Value {
+    const isRefused = (): boolean => (use.status?.() ?? 0) >= 400;
+    const wasRefused = isRefused();
     const call: Call = {
       given,
       request: use.request,
       isWrite: use.isWrite,
+      hasRefused: () => !wasRefused && isRefused(),
       isOver: false,
       hasUsedDb: false,
       hasInserted: false,
@@ -180,6 +189,7 @@ export class CheckedDbs {
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
         if (this.#isOfUser && call.isWrite) this.#lookForNumbers(this.#numbers.find(sql, parameters, db), callee);
         if (dropsRows && this.#isOfUser && call.isWrite) this.#lookForQuery("run", sql, call, callee);
+        if (this.#isOfUser && call.hasRefused()) this.#lookForChange(sql, call, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -258,6 +268,12 @@ export class CheckedDbs {
     if (!SELECTS.test(sql) || this.#unreadQueries >= MAX_TRACES) return;
     this.#unreadQueries += 1;
     this.#slips.unreadRows(method, placeOfCall(traceCall(callee), null), call.request);
+  }
+
+  #lookForChange(sql: string, call: Call, callee: (...args: never[]) => unknown): void {
+    if (!CHANGES.test(sql) || this.#refusedChanges >= MAX_TRACES) return;
+    this.#refusedChanges += 1;
+    this.#slips.changedAfterRefusal(placeOfCall(traceCall(callee), null), call.request);
   }
 
   #lookForNumbers(reason: string | null, callee: (...args: never[]) => unknown): void {

@@ -25,6 +25,7 @@ export const KEY_DOUBTFUL = "writes of the application may be dropped, because t
 export const JOB_BUSY = "a job keeps its worker busy";
 export const JOB_DROPPED = "a job of the application was not added";
 export const WRITE_REFUSED = "a write of the application was refused";
+export const REFUSAL_COMMITS = "a write of the application changes rows after it has refused the client";
 export const CHANGE_DROPPED = "a statement of the application has not run";
 export const FILE_UNNAMED = "a stored file of the application will be removed";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
@@ -140,6 +141,12 @@ export class SlipLog {
   returnedError(place: string | null, request: string | null): void {
     const reason = "the function of pool.write has returned an Error, so the write commits. Write `throw` to undo it";
     if (this.#isNew(place, JSON_EMPTY)) this.#log.warn({ place, request, reason }, JSON_EMPTY);
+  }
+
+  /** No error, because the application may record the refusal. */
+  changedAfterRefusal(place: string | null, request: string | null): void {
+    const reason = "the client gets an error, and the write commits. Is a `return` missing before reply.code?";
+    if (this.#isNew(place, REFUSAL_COMMITS)) this.#log.warn({ place, request, reason }, REFUSAL_COMMITS);
   }
 
   /** No error, because the text may be meant as a result. */

@@ -16,6 +16,7 @@ import websocket from "@fastify/websocket";
 import type { FastifyReply, FastifyRequest } from "fastify";
 import { addJob, checkedJsonText } from "../../../../host/api/public.ts";
 import { fileTables, newJob, type App, type Db, type SchemaEntry, type WriteRun } from "../../../../host/api/public.ts";
+import { carelessResults } from "./careless-results.ts";
 import { carelessTimers } from "./careless-timers.ts";
 
 export const schema: SchemaEntry[] = [
@@ -884,9 +885,7 @@ export default (async (app, options) => {
   const addGuest = async (request: FastifyRequest) => await pool.write(request, (db) => db.prepare("select 1").get());
   app.post("/first-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
   app.post("/second-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
-  app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
-  app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
-  app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
+  await carelessResults(app, options);
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));
   app.post("/silent/handler", () => undefined);
   app.post("/silent/error", { errorHandler: () => undefined }, () => Promise.reject(new Error("no such tool")));

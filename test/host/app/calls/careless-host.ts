@@ -61,7 +61,8 @@ export class CarelessHost {
 
 /** Returns the line of the application in which the text stands after the route. */
 export function placeOf(path: string, text: string): string {
-  const lines = readFileSync(APP, "utf8").split("\n");
+  const file = readFileSync(APP, "utf8").includes(`"${path}"`) ? APP : APP.replace("-app.ts", "-results.ts");
+  const lines = readFileSync(file, "utf8").split("\n");
   const route = lines.findIndex((line) => line.includes(`"${path}"`));
-  return `${APP}:${lines.findIndex((line, at) => at >= route && line.includes(text)) + 1}:`;
+  return `${file}:${lines.findIndex((line, at) => at >= route && line.includes(text)) + 1}:`;
 }

@@ -51,6 +51,14 @@ it.each([
   expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
 });
 
+it("the terminal names a statement that changes rows after its write has refused the client, and none before that", async () => {
+  expect([await post("/counted-refusal"), await post("/unreturned-refusal")]).toEqual(["401", "400"]);
+  await until(() => logged.length > 0);
+  expect(logged).toHaveLength(1);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`changes rows after its refusal at ${placeOf("/unreturned-refusal", "INSERT")}`);
+});
+
 it("Node.js reports no leak of listeners for a correct pipeline into the response", async () => {
   expect([await post("/pipeline"), await post("/right-results")]).toEqual(["200", "200"]);
   expect(errors.filter((line) => line.includes("MaxListeners"))).toEqual([]);

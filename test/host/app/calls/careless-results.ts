@@ -1,0 +1,24 @@
+/** Routes of the careless application whose writes commit something other than their response says. */
+import type { App } from "../../../../host/api/public.ts";
+
+const INSERT = "insert into t (name) values (?)";
+
+export const carelessResults: App = async (app, { pool }) => {
+  app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
+  app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
+  app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
+  app.post("/unreturned-refusal", async (request, reply) => {
+    await pool.write(request, (db) => {
+      void reply.code(400).send("no name");
+      db.prepare(INSERT).run("refused");
+    });
+    return reply;
+  });
+  app.post("/counted-refusal", async (request, reply) => {
+    await pool.write(request, (db) => {
+      db.prepare(INSERT).run("failed login");
+      void reply.code(401).send(db.prepare("select count(*) as tries from t").get());
+    });
+    return reply;
+  });
+};
