@@ -3,7 +3,7 @@
  * starts anything, it checks the configuration, the ports, and whether the vault is the right one and writable.
  */
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { isAbsolute, join, resolve } from "node:path";
 import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { loadConfig, toConfig } from "../../../shared/config/load-config.ts";
@@ -72,7 +72,11 @@ export function usualFolder({ port, app, run }: Omit<NewCluster, "folder">, env:
   const here = resolve("hotspare.yaml");
   if (!existsSync(here) || port !== undefined || run !== undefined) return USUAL;
   if (app === undefined) return existsSync(join(USUAL, "hotspare.yaml")) ? USUAL : ".";
-  return loadConfig(here, env).pools.some((pool) => pool.app === resolve(app) || pool.app === app) ? "." : USUAL;
+  const apps = loadConfig(here, env).pools.map((pool) => pool.app);
+  // The application may have a new name. `up` then says to correct the configuration.
+  const isGone = (path: string): boolean => isAbsolute(path) && !existsSync(path);
+  const isRenamed = apps.some(isGone) && !existsSync(join(USUAL, "hotspare.yaml"));
+  return isRenamed || apps.includes(resolve(app)) || apps.includes(app) ? "." : USUAL;
 }
 
 export interface PreparedFolder {

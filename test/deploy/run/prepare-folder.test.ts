@@ -1,5 +1,15 @@
 /** What `hotspare up` refuses, or finds, before it starts anything. */
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { execFileSync } from "node:child_process";
 import { dirname, join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -371,4 +381,15 @@ test("up refuses a corrected `data` whose files the pool would replace, and take
   await expect(prepareFolder({ folder }, SILENT)).rejects.toThrow(/would replace the files .* another id/);
   writeFileSync(file, readFileSync(file, "utf8").replace("id: main", "id: shop"));
   await prepareFolder({ folder }, SILENT);
+});
+
+test("up with a renamed application says to correct the configuration, and makes no second cluster", async () => {
+  const own = await cluster();
+  appendFileSync(join(own, "hotspare.yaml"), "pools: [{ id: main, app: ./app.ts }]\n");
+  writeFileSync(join(own, "server.ts"), "");
+  process.chdir(own);
+  const options = { app: "server.ts" };
+  await expect(prepareFolder({ ...options, folder: usualFolder(options, {}) }, SILENT)).rejects.toThrow(
+    "correct `app`",
+  );
 });
