@@ -79,3 +79,13 @@ export const isStillReadable = (error: unknown): boolean =>
 export const accessOf = (action: string): "read" | "write to" => (READING.has(action) ? "read" : "write to");
 
 export const isLinkUnsupported = (code: string): boolean => LINK_REFUSED.has(code);
+
+/** Takes an unreadable sector for damage. A member reads its values after each start, so it would end again and again. */
+export function unlessUnreadable(read: () => Buffer | null): Buffer | null {
+  try {
+    return read();
+  } catch (error) {
+    if (systemCode(error) === "EIO") return null;
+    throw error;
+  }
+}

@@ -318,7 +318,7 @@ export class Member {
     const vote = this.#store.find(name);
     const bytes = this.#store.read(vote);
     const isElsewhere = bytes?.length === 0 && vote.size > 0;
-    if (bytes !== null && (!isElsewhere || this.values.has(vote.accepted?.value ?? "")))
+    if (bytes !== null && (!isElsewhere || this.values.measure(vote.accepted?.value ?? "", vote.size)))
       return { answer: tell(vote, isOk), body: bytes };
     this.#damaged.add(name);
     return { answer: { refused: "damaged", reason: "its disk has damaged the value" } };

@@ -6,7 +6,7 @@
 import { constants } from "node:fs";
 import { crc32 } from "node:zlib";
 import type { DirectoryIo } from "../directory/directory-io.ts";
-import { systemCode } from "../vault-errors.ts";
+import { systemCode, unlessUnreadable } from "../vault-errors.ts";
 import { makeFolder, syncFolder } from "./durable-folder.ts";
 import { writeAll } from "../directory/write-all.ts";
 
@@ -89,12 +89,20 @@ export class ValueFiles {
     return this.#sizeOf(this.#path(value)) !== null;
   }
 
+  /** The same for a value of that size. Parts that its file has lost at the end count as damaged: no checksum shows that. */
+  measure(value: string, size: number): boolean {
+    const stored = this.#sizeOf(this.#path(value));
+    if (stored === null) return false;
+    for (let index = Math.ceil(stored / STORED_BYTES); index * PART_BYTES < size; index += 1)
+      this.#noteDamage({ value, index });
+    return true;
+  }
+
   /** Returns `null` if the part is not here, or damaged. @throws a system error */
   read({ value, index }: Part): Buffer | null {
     if (!this.#reaches({ value, index })) return null;
-    const found = this.#checked({ value, index });
-    if (found === null && !this.#damaged.some((part) => part.value === value && part.index === index))
-      this.#damaged = [...this.#damaged, { value, index }];
+    const found = unlessUnreadable(() => this.#checked({ value, index }));
+    if (found === null) this.#noteDamage({ value, index });
     return found;
   }
 
@@ -109,22 +117,21 @@ export class ValueFiles {
     return this.#io.readdirSync(this.#folder).map((name) => name.replace(UNFINISHED, ""));
   }
 
-  /** An unreadable sector counts as damage. Otherwise `inspect` would end the member after each start. */
+  #noteDamage({ value, index }: Part): void {
+    if (!this.#damaged.some((part) => part.value === value && part.index === index))
+      this.#damaged = [...this.#damaged, { value, index }];
+  }
+
   #checked({ value, index }: Part): Buffer | null {
-    try {
-      return this.#with(this.#path(value), O_RDONLY, (fd) => {
-        const bytes = Buffer.allocUnsafeSlow(STORED_BYTES);
-        const offset = index * bytes.length;
-        let done = 0;
-        for (let count = -1; count !== 0 && done < bytes.length; done += count)
-          count = this.#io.readSync(fd, bytes, done, bytes.length - done, offset + done);
-        const part = bytes.subarray(CRC_BYTES, done);
-        return done >= CRC_BYTES && crc32(part) === bytes.readUInt32BE() ? part : null;
-      });
-    } catch (error) {
-      if (systemCode(error) === "EIO") return null;
-      throw error;
-    }
+    return this.#with(this.#path(value), O_RDONLY, (fd) => {
+      const bytes = Buffer.allocUnsafeSlow(STORED_BYTES);
+      const offset = index * bytes.length;
+      let done = 0;
+      for (let count = -1; count !== 0 && done < bytes.length; done += count)
+        count = this.#io.readSync(fd, bytes, done, bytes.length - done, offset + done);
+      const part = bytes.subarray(CRC_BYTES, done);
+      return done >= CRC_BYTES && crc32(part) === bytes.readUInt32BE() ? part : null;
+    });
   }
 
   #reaches({ value, index }: Part): boolean {

@@ -6,6 +6,7 @@
  */
 import { assert } from "../../errors.ts";
 import type { DirectoryIo } from "../directory/directory-io.ts";
+import { unlessUnreadable } from "../vault-errors.ts";
 import { folderOf } from "../vault-path.ts";
 import type { Asked, Leaves, Told, ToldVote } from "./member-calls.ts";
 import { NO_VOTE, type Ballot, type Vote } from "./register.ts";
@@ -132,7 +133,7 @@ export class VoteStore {
 
   /** Returns the bytes of the accepted value; `null`: the disk has damaged them. */
   read({ place }: StoredVote): Buffer | null {
-    return place === null ? Buffer.alloc(0) : this.#log.read(place);
+    return place === null ? Buffer.alloc(0) : unlessUnreadable(() => this.#log.read(place));
   }
 
   /** Names with a value in `folder` that do not sort before `from`, and the folders there. */
@@ -260,8 +261,8 @@ export class VoteStore {
   #moveFrom(segment: number, name: string): number {
     const vote = this.find(name);
     if (vote.place?.segment === segment) {
-      // Other members have what this disk has damaged.
-      this.save(name, vote, { size: vote.size, bytes: this.read(vote) ?? NO_BYTES });
+      // Other members have what this disk has damaged. An error of the disk may pass, so it must not cost this copy.
+      this.save(name, vote, { size: vote.size, bytes: this.#log.read(vote.place) ?? NO_BYTES });
       return vote.place.length + ENTRY_BYTES;
     }
     if (this.#kept.get(name)?.place.segment !== segment) return 0;

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
 import { systemRandom } from "../../../../shared/random.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
@@ -91,4 +91,14 @@ test("a damaged status file of a host is forgotten with the segment that it lay 
   while (store.tidy());
   expect(store.kept("hosts/host-a")).toBeNull();
   expect(store.kept("hosts/host-b")?.version).toBe(49);
+});
+
+test("a member that cannot read the sector of a value goes on, and asks the others for that value", () => {
+  const io = new MemoryIo(filledDisk(), () => undefined);
+  const member = new Member({ folder: "", io, random: systemRandom, clock: systemClock, reserveBytes: 1024 });
+  vi.spyOn(io, "readSync").mockImplementationOnce(() => {
+    throw Object.assign(new Error("EIO: i/o error, read"), { code: "EIO", errno: -5, syscall: "read" });
+  });
+  expect([outcomeAt(member, 0), outcomeAt(member, 2)]).toEqual(["refused", "intact"]);
+  expect([...member.damaged]).toEqual([NAMES[0]]);
 });

@@ -224,7 +224,10 @@ describe("a vault on the disks of three members", () => {
     await until(() => has(0));
   });
 
-  test("a member finds a damaged part of a large value after its start, and copies it again", async () => {
+  test.each([
+    ["a damaged part", (whole: Buffer) => Buffer.from(whole).fill(0, 1_200_000, 1_200_010)],
+    ["the emptied file", () => Buffer.alloc(0)],
+  ])("a member finds %s of a large value after its start, and copies it again", async (_, damage) => {
     const members = await start();
     const third = members.ids[2]!;
     await members.open().put(record(0), Buffer.alloc(1_500_000, "large"));
@@ -233,7 +236,7 @@ describe("a vault on the disks of three members", () => {
     await members.stop(third);
     const file = join(folder, readdirSync(folder)[0]!);
     const whole = readFileSync(file);
-    writeFileSync(file, Buffer.from(whole).fill(0, 1_200_000, 1_200_010));
+    writeFileSync(file, damage(whole));
     await members.begin(third);
     await until(() => members.warnings.some((text) => text.startsWith("this disk had damaged a value")));
     expect(readFileSync(file).equals(whole)).toBe(true);
