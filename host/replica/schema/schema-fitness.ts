@@ -86,15 +86,21 @@ export class SchemaFitness {
 
   /** Why nobody knows yet whether the missing entries suit the rows; `null`: it is known, or none is missing. */
   get untried(): string | null {
-    return this.#untried;
+    if (this.#trial === null || this.#untried?.startsWith(STILL_TRIES) !== true) return this.#untried;
+    const runsMs = this.#runsMs(this.#trial);
+    return runsMs === 0 ? this.#untried : `${this.#untried}, for ${runsMs / 1000} s now`;
   }
 
   /** How long the missing entries took on a copy of the state, plus the time to publish their rows; `null`: none is missing, or none took long. */
   get trialMs(): number | null {
     if (this.#trial === null || this.#trialMs === null) return this.#trialMs;
-    // With new rows a repeated trial may take far longer than the last one. Each change makes the host report the pool anew.
-    const runsMs = this.#options.clock.monotonicMs() - this.#trial.beganMs;
-    return Math.max(this.#trialMs, Math.floor(runsMs / STEP_MS) * STEP_MS);
+    // With new rows a repeated trial may take far longer than the last one.
+    return Math.max(this.#trialMs, this.#runsMs(this.#trial));
+  }
+
+  /** In steps, because each change makes the host report the pool anew. */
+  #runsMs({ beganMs }: Trial): number {
+    return Math.floor((this.#options.clock.monotonicMs() - beganMs) / STEP_MS) * STEP_MS;
   }
 
   /** Returns why the host could not open the pool, or `null`. Checks again when the schema of the state has changed. */
@@ -137,7 +143,7 @@ export class SchemaFitness {
 
   /** The host runs the entries now. Call `failed` if it does not get to their end. */
   begins(): void {
-    const { untried, trialMs } = this;
+    const [untried, trialMs] = [this.#untried, this.trialMs];
     this.#endTrial();
     this.#options.room.hold();
     this.#before = { untried, trialMs };

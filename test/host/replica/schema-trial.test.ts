@@ -77,6 +77,13 @@ test("a standby is ready only after the first trial of its schema entries, and r
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
 });
 
+test("a standby says for how long its first trial has run", async () => {
+  const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
+  fitness.judge(store);
+  await clock.pass(128_000);
+  expect(fitness.untried).toBe("it still tries schema entry more on a copy of its state, for 125 s now");
+});
+
 test("a host tries the entries of a new pool only after they have failed at its takeover", async () => {
   vi.spyOn(store, "schema", "get").mockReturnValue([]);
   const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
