@@ -3,10 +3,11 @@
  * a host's heartbeat and the CPU time and memory of hosts and proxies; and after a host was killed, the time until
  * others serve all its pools.
  *
- *     node bench/pools.ts [--pools 1,12,100,300] [--idle 10] [--versions f5de56e,today]
+ *     node bench/pools.ts [--pools 1,12,100,300] [--idle 10] [--versions f5de56e,today] [--members] [--tls]
  */
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { Authority } from "../test/certificates.ts";
 import { Nodes, type Status } from "../test/cluster/nodes.ts";
 import { ClusterClient } from "../deploy/cli/cluster/cluster-client.ts";
 import { SILENT } from "../test/deploy/console.ts";
@@ -20,6 +21,8 @@ const { values } = parseArgs({
     pools: { type: "string", default: "1,12,100,300" },
     idle: { type: "string", default: "10" },
     versions: { type: "string", default: BOTH },
+    members: { type: "boolean", default: false },
+    tls: { type: "boolean", default: false },
   },
 });
 
@@ -50,7 +53,13 @@ async function measure(count: number, { name, program }: Version): Promise<Figur
   const lines = pools.map(
     (id, at) => `  - { id: ${id}, routes: [{ host: ${id}.test }], preferred: [${HOSTS[at % 3]}] }`,
   );
-  const nodes = await Nodes.make({ hosts: 3, proxies: 2, program, extra: ["pools:", ...lines].join("\n") });
+  const nodes = await Nodes.make({
+    hosts: 3,
+    proxies: 2,
+    program,
+    onMembers: values.members,
+    extra: [...tlsLines(), "pools:", ...lines].join("\n"),
+  });
   try {
     const beganMs = performance.now();
     nodes.startAll();
@@ -81,6 +90,15 @@ async function measure(count: number, { name, program }: Version): Promise<Figur
   } finally {
     await nodes.end();
   }
+}
+
+function tlsLines(): readonly string[] {
+  if (!values.tls) return [];
+  const authority = new Authority("bench");
+  process.once("exit", () => authority.remove());
+  const { cert, key, ca } = authority.issue("node");
+  const files = JSON.stringify({ cert, key, ca });
+  return [`tls: { control: ${files}, data: ${files} }`];
 }
 
 interface Wanted {
