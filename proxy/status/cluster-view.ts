@@ -20,6 +20,7 @@ import { vaultOutage, vaultRemark } from "../../shared/wire/vault-outage.ts";
 import { enteringText } from "../../shared/wire/work.ts";
 import { backupStatus } from "./backup-status.ts";
 import { reportedHost } from "./busy-workers.ts";
+import { differingCode } from "./differing-code.ts";
 import { knownVaultText } from "./known-vault.ts";
 import { lostPools } from "./lost-pools.ts";
 import { OF_HOST, OF_PRIMARY } from "./reported-fields.ts";
@@ -31,7 +32,7 @@ interface Report extends Partial<Omit<HostReport, "probe" | "pools">> {
   /** Older hosts tell it only in a signed report. */
   readonly probe?: (NonNullable<ProbeBody["vault"]> & { readonly latencyMs?: number }) | undefined;
   readonly pools: readonly (Omit<ProbeBody["pools"][number], "epoch"> &
-    Partial<Pick<PoolReport, "work" | "fence" | "entriesMs" | "fenceRefused">>)[];
+    Partial<Pick<PoolReport, "work" | "fence" | "entriesMs" | "fenceRefused" | "code" | "failedWrites">>)[];
 }
 
 export interface HeardHost {
@@ -57,7 +58,8 @@ export interface Heard {
 
 export function clusterView(heard: Heard, seen: readonly SeenPool[]) {
   const { config, decisions, hosts, wallMs } = heard;
-  const reports = hosts.filter(isCurrent).flatMap(({ report }) => report ?? []);
+  const current = hosts.filter(isCurrent);
+  const reports = current.flatMap(({ report }) => report ?? []);
   const pools = seen.map((pool) => poolView(pool, heard));
   const copied = pools.filter(({ exported }) => exported === null).map(({ id }) => id);
   return {
@@ -67,6 +69,11 @@ export function clusterView(heard: Heard, seen: readonly SeenPool[]) {
     hosts: hosts.map((host) => hostView(host, heard)),
     backups: backupStatus(config.backup, copied, reports),
     lostPools: lostPools(reports, pools),
+    differingCode: [
+      ...differingCode(
+        current.flatMap(({ id, report }) => (report?.pools ?? []).map((pool) => ({ ...pool, host: id }))),
+      ),
+    ],
     maintenance: maintenanceAt(decisions, wallMs),
   };
 }

@@ -169,6 +169,8 @@ export const View = Type.Object({
   backups: Type.Optional(Type.Array(BackupStatus)),
   /** Pools with data in the vault that no configuration names. */
   lostPools: Type.Optional(Type.Array(Type.String())),
+  /** A sentence for each way in which hosts run different code of an application. */
+  differingCode: Type.Optional(Type.Array(Type.String())),
   /** Of the vault, as this proxy reaches them; none: it is in a folder or bucket. Commands ask the members themselves. */
   members: Type.Optional(Type.Array(Type.Unsafe<MemberState>(Type.Object({})))),
 });

@@ -9,7 +9,7 @@ import { Nodes } from "./nodes.ts";
 const APP = `import { version } from "./version.mjs";\nexport * from "./version.mjs";\nexport default (app) => void app.get("/", () => version);\n`;
 const DIFFERENT = /the hosts run different code for pool main: \w{8} \(host-a\); \w{8} \(host-b\)/;
 
-test("doctor and upgrade check name hosts with different code, until the cure is followed", async () => {
+test("status, doctor and upgrade check name hosts with different code, until the cure is followed", async () => {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-code-"));
   const deploy = (version: string, more = ""): void =>
     writeFileSync(join(folder, "version.mjs"), `export const version = "${version}";\n${more}`);
@@ -34,6 +34,7 @@ test("doctor and upgrade check name hosts with different code, until the cure is
   await restart("host-b");
   expect(await nodes.output("doctor")).toMatch(DIFFERENT);
   expect(await nodes.output("upgrade", "check")).toMatch(DIFFERENT);
+  await until(async () => DIFFERENT.test(await nodes.output("status")));
 
   // The cure must not lead the operator to the last host that can serve.
   deploy("v3", `export const schema = [{ id: "typo", sql: "create tabel t (a)" }];\n`);
@@ -46,4 +47,5 @@ test("doctor and upgrade check name hosts with different code, until the cure is
   await restart("host-a");
   expect(await nodes.output("doctor")).not.toContain("different code");
   expect(await nodes.output("upgrade", "check")).toContain("there is nothing left to do");
+  await until(async () => !(await nodes.output("status")).includes("different code"));
 });

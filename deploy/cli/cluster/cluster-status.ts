@@ -87,7 +87,7 @@ export interface StatusQuery {
 
 const TIMEOUT_MS = 2000;
 /** What older proxies do not say. */
-const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPools: [] };
+const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPools: [], differingCode: [] };
 
 /** Takes at most about three times the time-out of one request. */
 export async function clusterStatus(config: Config, asking: StatusQuery): Promise<ClusterStatus> {

@@ -3,7 +3,7 @@ import { createColors } from "picocolors";
 import { rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
-import { differingCode, SAME_CODE_CURE } from "../cluster/differing-code.ts";
+import { differingCode, SAME_CODE_CURE } from "../../../proxy/status/differing-code.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { FORMATS } from "./format-table.ts";

@@ -1,6 +1,7 @@
 /** Findings about the cluster as a whole. No table has a row for them, so `hotspare status` prints them first. Pure. */
 import { backupText, lateBackupCure } from "../backup-status.ts";
 import { copyText, RESTING, RESUME } from "../copy-text.ts";
+import { SAME_CODE_CURE } from "../differing-code.ts";
 import { namesOf, sentence, step, warn, withEvents, type Finding } from "./finding.ts";
 import { passingError, setClockOf, trouble, warning } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
@@ -8,11 +9,14 @@ import type { MaintenanceStatus } from "../status-view.ts";
 import { SOURCE_AWAY } from "../../../shared/wire/backup-report.ts";
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 
-type Whole = Pick<JudgedView, "backups" | "clockDispute" | "untold" | "self" | "copyOf" | "maintenance">;
+type Whole = Pick<
+  JudgedView,
+  "backups" | "clockDispute" | "untold" | "self" | "copyOf" | "maintenance" | "differingCode"
+>;
 
 /** Returns the worst first. */
 export const clusterFindings = (view: Whole): readonly Finding[] =>
-  [lateBackups, clockDispute, untold, resting, maintenance].flatMap((check) => check(view) ?? []);
+  [lateBackups, clockDispute, untold, resting, maintenance, otherCode].flatMap((check) => check(view) ?? []);
 
 function lateBackups({ backups = [] }: Whole): Finding | null {
   const late = backups.filter(({ isLate }) => isLate);
@@ -70,6 +74,15 @@ function maintenance({ maintenance: present = null }: Whole): Finding | null {
   return {
     ...withEvents(warn(`Maintenance${end}: ${effect}.`, `${by}: ${reason}`, off)),
     lines: [warning("operations", maintenanceText(present), mend, { states: [trouble.maintenance] })],
+  };
+}
+
+function otherCode({ differingCode: texts = [] }: Whole): Finding | null {
+  if (texts.length === 0) return null;
+  const same = step("Give all hosts the same version, standbys first.", "", "hotspare upgrade check");
+  return {
+    ...warn("A takeover would change the version of the application.", sentence(texts.join("; ")), same),
+    lines: texts.map((text) => warning("versions", text, SAME_CODE_CURE)),
   };
 }
 

@@ -1,6 +1,5 @@
-/** Checks whether all nodes run the same versions of Hotspare, Node.js and the applications. Pure. */
-import { differingCode, SAME_CODE_CURE } from "../../cluster/differing-code.ts";
-import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
+/** Checks whether all nodes run the same versions of Hotspare and Node.js. Pure. */
+import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import { orOk, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import { viewLines } from "./view-lines.ts";
 
@@ -24,7 +23,6 @@ export function versionFindings(facts: DoctorFacts): readonly FindingLine[] {
       ...viewLines(facts, "versions"),
       ...differing("hotspare", { id: "this command", version }, programs, "finish the upgrade, node by node"),
       ...differing("Node.js", { id: "this command", version: runtime }, runtimes, "use the same one on all hosts"),
-      ...differingCode(reportedPools(facts)).map((text) => warning("versions", text, SAME_CODE_CURE)),
     ],
     "versions",
     `hotspare ${version}, Node.js ${runtime}`,

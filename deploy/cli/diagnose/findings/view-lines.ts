@@ -2,6 +2,7 @@
 import { reportedHost } from "../../../../proxy/status/busy-workers.ts";
 import { certificateIn } from "../../../../proxy/status/findings/certificate-findings.ts";
 import type { FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
+import { differingCode } from "../../../../proxy/status/differing-code.ts";
 import { findingsOf } from "../../../../proxy/status/findings/findings.ts";
 import { UNDER_SYSTEMD, type JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 import { OF_HOST } from "../../../../proxy/status/reported-fields.ts";
@@ -47,6 +48,8 @@ export function doctorView(facts: DoctorFacts): JudgedView {
   return {
     ...status,
     members,
+    // The hosts' own reports are newer, and an older proxy does not compare them.
+    differingCode: [...differingCode(reportedPools(facts))],
     maintenance: maintenanceAt(facts.decisions, facts.wallMs),
     pools: poolsOf(facts),
     hosts: hostsOf(facts).map(withOthers),

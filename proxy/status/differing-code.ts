@@ -1,5 +1,5 @@
 /** Finds pools whose hosts run different code of the application. A takeover would then change the version. Pure. */
-import type { PoolReport } from "../../../shared/wire/reports.ts";
+import type { PoolReport } from "../../shared/wire/reports.ts";
 
 export const SAME_CODE_CURE =
   "choose one version, and give it to the standbys first. Restart the last host with another version only when hotspare switchover has shown that the chosen one serves; see docs/upgrade.md, Your application";
@@ -7,15 +7,20 @@ export const SAME_CODE_CURE =
 /** More names would hide the hosts. */
 const MAX_NAMES = 3;
 
+export type CodeReport = Pick<
+  PoolReport,
+  "pool" | "code" | "schemaProblem" | "untried" | "workerProblem" | "failedWrites" | "work"
+>;
+
 /** Such a version has a finding of its own, whose cure needs a host with the other one. */
-const isInDoubt = ({ schemaProblem, untried, workerProblem, failedWrites }: PoolReport): boolean =>
-  (schemaProblem ?? untried ?? workerProblem ?? failedWrites) !== undefined;
+const isInDoubt = ({ schemaProblem, untried, workerProblem, failedWrites, work }: CodeReport): boolean =>
+  (schemaProblem ?? untried ?? workerProblem ?? failedWrites ?? work) !== undefined;
 
 /**
  * Returns a sentence for each way in which the hosts differ, because many pools may share an application. Returns none
  * while a version is in doubt in any pool, because a restart changes the code of all pools of a host.
  */
-export function differingCode(reported: readonly (PoolReport & { readonly host: string })[]): readonly string[] {
+export function differingCode(reported: readonly (CodeReport & { readonly host: string })[]): readonly string[] {
   const known = reported.filter(({ code }) => code !== undefined);
   if (known.some(isInDoubt)) return [];
   const differing = [...Map.groupBy(known, ({ pool }) => pool)].flatMap(([pool, entries]) => {
