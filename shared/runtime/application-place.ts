@@ -44,7 +44,7 @@ export function unseen<Rest extends readonly unknown[], Result>(call: (...rest: 
 export function libraryOf(error: unknown): string | null {
   const [place = ""] = placesOf(error);
   const [, name] = /^.*\/node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(place) ?? [];
-  return name === undefined || isOwn(place) ? null : `thrown by ${name}`;
+  return name === undefined || isOwn(place) ? null : name;
 }
 
 /** Such an error may be Hotspare's, and then another host should serve. */

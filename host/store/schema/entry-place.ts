@@ -60,7 +60,8 @@ function objectsWithId(id: string): readonly { readonly place: string; readonly 
   });
 }
 
-function textOf(file: string): string {
+/** Returns the source of such a module; empty if it cannot be read. */
+export function textOf(file: string): string {
   try {
     return readFileSync(file, "utf8");
   } catch {
