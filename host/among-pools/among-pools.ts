@@ -1,7 +1,8 @@
 /** What all pools of a host share, in whichever thread they run. The main thread keeps it. */
 import type { Clock } from "../../shared/clock.ts";
 import { roomClaims, type ClaimRoom } from "./room-claims.ts";
-import { ENTRIES, HANDOVERS, PoolTurns, TRIALS, type Turns } from "./turns.ts";
+import { ENTRIES, HANDOVERS, TRIALS } from "./turns.ts";
+import { PoolTurns, type Turns } from "../../shared/runtime/queues/pool-turns.ts";
 
 export type TurnKind = "handovers" | "trials" | "entries";
 

@@ -37,7 +37,7 @@ import type { StartSchemaProcess } from "../store/schema-process.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 import type { Store } from "../store/store.ts";
 import type { ClaimRoom } from "../among-pools/room-claims.ts";
-import type { Turns } from "../among-pools/turns.ts";
+import type { Turns } from "../../shared/runtime/queues/pool-turns.ts";
 
 interface ReplicaEffectsOptions {
   readonly id: PoolId;

@@ -62,7 +62,7 @@ import { mayBeSettled, QUEUE_BOUNDS, WriteQueue } from "../commit/write-queue.ts
 import type { Db } from "../store/sqlite/db.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 import type { ClaimRoom } from "../among-pools/room-claims.ts";
-import type { Turns } from "../among-pools/turns.ts";
+import type { Turns } from "../../shared/runtime/queues/pool-turns.ts";
 
 export interface ReplicaOptions {
   readonly id: PoolId;

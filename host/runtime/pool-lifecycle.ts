@@ -8,7 +8,7 @@ import type { PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
-import type { Semaphore } from "../../shared/runtime/semaphore.ts";
+import type { Semaphore } from "../../shared/runtime/queues/semaphore.ts";
 
 export interface PoolLifecycleOptions {
   readonly pool: PoolId;

@@ -12,8 +12,8 @@ import { NO_DECISIONS, notInPoolReason, type Decisions } from "../../shared/form
 import type { ProbeReport } from "../../shared/vault/write-probe.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
 import type { PoolExecutor } from "./pool-executor.ts";
-import { Semaphore } from "../../shared/runtime/semaphore.ts";
-import type { Turns } from "../among-pools/turns.ts";
+import { Semaphore } from "../../shared/runtime/queues/semaphore.ts";
+import type { Turns } from "../../shared/runtime/queues/pool-turns.ts";
 import { PoolLifecycle } from "./pool-lifecycle.ts";
 import type { ReplicaStatus } from "./replica-status.ts";
 import type { PoolHandlers } from "../control/control-handlers.ts";

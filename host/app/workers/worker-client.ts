@@ -1,7 +1,7 @@
 /** A worker's side of its channel to the host: the pool for its calls, and the changes that the host reports. */
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { Semaphore } from "../../../shared/runtime/semaphore.ts";
+import { Semaphore } from "../../../shared/runtime/queues/semaphore.ts";
 import { ThreadRequests } from "../../../shared/runtime/threads/thread-requests.ts";
 import type { AppWorkerOptions, Query, WorkerPool, WorkerWritten } from "../app-worker.ts";
 import type { Change } from "../change.ts";

@@ -16,7 +16,7 @@ import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-proce
 import type { Store } from "../../store/store.ts";
 import { withEntryPlace } from "../../store/schema/entry-place.ts";
 import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
-import type { Turns } from "../../among-pools/turns.ts";
+import type { Turns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaFitnessOptions {

@@ -11,7 +11,7 @@ import { mayTakeLong } from "../../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
 import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
 import type { OperationsBatch, Store } from "../../store/store.ts";
-import type { Turns } from "../../among-pools/turns.ts";
+import type { Turns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { EntryRoom } from "./entry-room.ts";
 
 export interface SchemaWorkOptions {

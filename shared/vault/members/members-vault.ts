@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { sleep, type Cancel, type Clock } from "../../clock.ts";
 import { assert, HotspareError, isHotspareError } from "../../errors.ts";
 import type { Random } from "../../random.ts";
-import { GatheredCalls } from "../../runtime/gathered-calls.ts";
+import { GatheredCalls } from "../../runtime/queues/gathered-calls.ts";
 import { hostsFolder, type VaultFolder, type VaultName } from "../layout.ts";
 import type { Content, FolderPart, Pieces, PutOptions, PutResult, Range, Space, Vault } from "../vault.ts";
 import { folderOf, vaultPath } from "../vault-path.ts";

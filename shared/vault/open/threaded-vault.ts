@@ -15,7 +15,7 @@ import { SMALL_THREAD_HEAP } from "../../runtime/threads/thread-heap.ts";
 import { startThread, type ThreadEntry } from "../../runtime/threads/spare-threads.ts";
 import { threadUrl } from "../../runtime/threads/thread-url.ts";
 import { isBucket } from "../bucket-url.ts";
-import { GatheredCalls } from "../../runtime/gathered-calls.ts";
+import { GatheredCalls } from "../../runtime/queues/gathered-calls.ts";
 import type { VaultFolder, VaultName } from "../layout.ts";
 import type { FileSystem } from "../mount.ts";
 import type {

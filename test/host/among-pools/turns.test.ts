@@ -1,6 +1,7 @@
 /** A host hands its pools over a few at a time. */
 import { expect, test } from "vitest";
-import { ENTRIES, HANDOVERS, PoolTurns, longestTurnWaitMs } from "../../../host/among-pools/turns.ts";
+import { ENTRIES, HANDOVERS, longestTurnWaitMs } from "../../../host/among-pools/turns.ts";
+import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import { HandClock } from "../replica/hand-clock.ts";
 
 /** The pools with higher numbers have newer commits. */

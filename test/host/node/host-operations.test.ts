@@ -3,7 +3,8 @@
  * read last.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
+import { HANDOVERS } from "../../../host/among-pools/turns.ts";
+import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import { DecisionLog } from "../../../host/node/decision-log.ts";
 import { PoolScheduler } from "../../../host/runtime/pool-scheduler.ts";
 import { Operations } from "../../../host/node/host-operations.ts";

@@ -1,6 +1,7 @@
 /** A primary that must leave its pool: it hands over, or stops serving if there is to be no successor. */
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
+import { HANDOVERS } from "../../../host/among-pools/turns.ts";
+import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { Handover } from "../../../host/operations/handover.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import { PoolDrain } from "../../../host/operations/drain.ts";

@@ -1,6 +1,7 @@
 /** A primary without its local copy hands over as soon as another host can serve, and goes on until then. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
+import { HANDOVERS } from "../../../host/among-pools/turns.ts";
+import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import { Evacuation } from "../../../host/operations/evacuation.ts";
 import type { CopyFault } from "../../../host/replica/copy-watch.ts";
 import { HotspareError } from "../../../shared/errors.ts";

@@ -1,6 +1,6 @@
 /** Schema entries that take long, in a process of their own: the host goes on with everything else. */
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { PoolTurns } from "../../../host/among-pools/turns.ts";
+import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import { startSchemaProcess } from "../../../host/store/schema-process.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";

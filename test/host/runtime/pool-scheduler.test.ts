@@ -3,7 +3,8 @@
  * others.
  */
 import { beforeEach, expect, test } from "vitest";
-import { HANDOVERS, PoolTurns } from "../../../host/among-pools/turns.ts";
+import { HANDOVERS } from "../../../host/among-pools/turns.ts";
+import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { PoolExecutor } from "../../../host/runtime/pool-executor.ts";
 import { PoolScheduler } from "../../../host/runtime/pool-scheduler.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";

@@ -1,5 +1,5 @@
 /** Makes one call of many that begin together. Hundreds of idle pools list their journals at the same moments. */
-import { assert } from "../errors.ts";
+import { assert } from "../../errors.ts";
 
 interface Batch<Asked, Answer> {
   readonly asked: Asked[];
