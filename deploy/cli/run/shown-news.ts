@@ -17,6 +17,8 @@ const PASSES_MS = 2000;
 /** A worker prints the stack of a failed job for the log. The terminal has a line of its own for that failure. */
 const JOB_STACK = /^job .+ failed (?:in|after) the attempt with token \d+: /;
 
+const WORKER_END = ": a worker of the application ended unexpectedly";
+
 interface Shown {
   readonly sinceMs: number;
   readonly count: number;
@@ -40,6 +42,8 @@ export class ShownNews {
   readonly #loadErrors = new Set<string>();
   /** For each host that could not load the application at its present start: whether the error was news. */
   readonly #unloaded = new Map<string, boolean>();
+  /** The last end of a worker, and the one before the last change. A worker that was starting then ends once more in that way. */
+  #workerEnds: { readonly last: string | null; readonly earlier: string | null } = { last: null, earlier: null };
   #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
@@ -50,6 +54,7 @@ export class ShownNews {
   tell(news: LogSummary, node: string, show: (text: string) => void): void {
     if (news.follows !== undefined) this.#noteLoaded(node);
     if (news.loadError !== undefined && !this.#isNewLoadError(news.loadError, node)) return;
+    if (news.text.includes(WORKER_END) && !this.#isNewWorkerEnd(news.text)) return;
     const key = `${node} ${news.lasting?.of}`;
     const tellNow = (): void => {
       const text = this.textOf(news);
@@ -64,6 +69,7 @@ export class ShownNews {
   /** After a change of the code the same error is news. */
   forgetTexts(): void {
     this.#texts.clear();
+    this.#workerEnds = { last: null, earlier: this.#workerEnds.last };
     this.#loadErrors.clear();
   }
 
@@ -109,6 +115,12 @@ export class ShownNews {
   #noteLoaded(node: string): void {
     this.#unloaded.delete(node);
     this.#loadErrors.clear();
+  }
+
+  #isNewWorkerEnd(text: string): boolean {
+    const isNew = text !== this.#workerEnds.earlier;
+    this.#workerEnds = { last: text, earlier: null };
+    return isNew;
   }
 
   #isNewLoadError(error: string, node: string): boolean {

@@ -151,3 +151,16 @@ it("up says nothing of a standby that soon has the rest of an import, and ends i
   log("host-c", "fit to take over again");
   expect(lines).toEqual([expect.stringMatching(/^host-c: not fit/), "host-c is fit to take over again"]);
 });
+
+it("up does not show the last end of a worker again after a change, unless it goes on", () => {
+  const shown = new ShownNews(new HandClock());
+  const line = { level: 50, msg: "a worker of the application ended unexpectedly", reason: "found retry (jobs.js:2)" };
+  const texts: string[] = [];
+  const end = (): number => {
+    shown.tell(summarizeLine(JSON.stringify(line), "host-a")!, "host-a", (text) => texts.push(text));
+    return texts.length;
+  };
+  expect(end()).toBe(1);
+  shown.forgetTexts();
+  expect([end(), end()]).toEqual([1, 2]);
+});
