@@ -819,6 +819,14 @@ describe("a node that an operator took out", () => {
     expect(texts).toContain("proxy-2 does not answer, which is expected: taken offline by ann: disks");
   });
 
+  test("may be on a machine that is off, whose proxy the operator has forgotten", () => {
+    const silent = { refusal: { cause: "silent", reason: "no route" }, unreached: "no route" } as const;
+    const host = withStandby({ report: null, clock: null, ...silent });
+    const proxies = [well.proxies[0]!, { ...well.proxies[1]!, ...silent }];
+    const cures = found({ ...host, proxies, decisions: outside("host-b") }).map(({ mend }) => mend);
+    expect(cures).toContainEqual(expect.stringContaining("as host-b is offline, run hotspare node offline proxy-2"));
+  });
+
   test("may have an old secret or certificate", () => {
     for (const cause of ["secret", "certificate", "clock"] as const) {
       const host = withStandby({ report: null, clock: null, refusal: { cause, reason: "refused" } });

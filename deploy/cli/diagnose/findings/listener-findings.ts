@@ -86,8 +86,8 @@ interface Known {
 /** A machine that is gone takes all its nodes with it, and is one finding. */
 function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known): readonly FindingLine[] {
   const findings = ofNodes(nodes, known);
-  const isGone = nodes.every(({ isSilent }) => isSilent) && findings.every(({ level }) => level === "error");
-  if (!isGone || isLoopback(machine)) return findings;
+  if (!nodes.every(({ isSilent }) => isSilent) || isLoopback(machine)) return findings;
+  if (findings.some(({ level }) => level !== "error")) return besideOffline(nodes, findings, known);
   const names = nodes.map(({ id }) => id).join(" and ");
   const { hosts, proxies } = known.facts.status;
   // Other machines report their health.
@@ -108,6 +108,19 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
     passingError(SUBJECT, text, `start that machine or repair its network, then start ${names}`),
     findings,
   );
+}
+
+/** An operator who switches a machine off may have taken only its host offline. */
+function besideOffline(
+  nodes: readonly CheckedNode[],
+  findings: readonly FindingLine[],
+  { facts }: Known,
+): readonly FindingLine[] {
+  const offline = nodes.find(({ id }) => exclusionReason(facts.decisions, id) !== null);
+  const other = nodes.find(({ id }) => exclusionReason(facts.decisions, id) === null);
+  if (offline === undefined || other === undefined) return findings;
+  const more = `If its machine is off on purpose, as ${offline.id} is offline, run hotspare node offline ${other.id}`;
+  return findings.map((one) => (one.level === "error" ? { ...one, mend: `${one.mend}. ${more}` } : one));
 }
 
 function ofNodes(nodes: readonly CheckedNode[], { facts, elsewhere }: Known): readonly FindingLine[] {
