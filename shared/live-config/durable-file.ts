@@ -91,7 +91,12 @@ function makeLike(descriptor: number, { uid, gid, mode }: Stats): void {
     if (own.uid !== uid || own.gid !== gid) fchownSync(descriptor, uid, gid);
   } catch (error) {
     // `chown hotspare file` leaves the group of root, which needs no rights. The new group gets those of everybody.
-    if (own.uid !== uid || gid !== 0) throw error;
+    if (own.uid !== uid || gid !== 0) {
+      const solution = "Give it to the user of the nodes, as with chown hotspare:hotspare, or run this with sudo";
+      throw new Error(`it belongs to user ${uid} and group ${gid}, and only root can keep that. ${solution}`, {
+        cause: error,
+      });
+    }
     return fchmodSync(descriptor, (mode & 0o707) | ((mode & 0o007) << 3));
   }
   fchmodSync(descriptor, mode & 0o777);

@@ -168,7 +168,7 @@ function requireVacant({ pool, prepared }: PublishOptions, { store }: DiskState)
   }
   throw occupied(
     pool,
-    `it already has a history: slot ${head.slot}, epoch ${head.fence.epoch} of ${head.fence.owner}. Give the pool another id in hotspare.yaml, and import before a host starts`,
+    `it already has a history: slot ${head.slot}, epoch ${head.fence.epoch} of ${head.fence.owner}. Give the pool another id in hotspare.yaml on each machine, and import before a host starts`,
   );
 }
 

@@ -47,6 +47,25 @@ describe("an edit of the configuration", () => {
     expect(readFileSync(file, "utf8")).toBe(EXAMPLE);
   });
 
+  it.skipIf(process.getuid?.() !== 0)("says what to do with a file of another user", () => {
+    const file = configFile(EXAMPLE);
+    chownSync(file, 850, 850);
+    const args = [
+      "--bounding-set",
+      "-chown",
+      process.execPath,
+      MAIN,
+      "config",
+      "set",
+      "rejoin",
+      "manual",
+      "--config",
+      file,
+    ];
+    const { stderr } = spawnSync("setpriv", args, { encoding: "utf8" });
+    expect(stderr).toContain("it belongs to user 850 and group 850, and only root can keep that. Give it to");
+  });
+
   it("keeps comments, order and everything else", () => {
     const file = configFile(
       `# on top\n${EXAMPLE.replace("./vault }", "./vault } # the share").replace("hosts:", "# here\nhosts:")}`,
