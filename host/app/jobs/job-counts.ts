@@ -8,7 +8,7 @@ import type { Seen } from "../pool.ts";
 import { ALONE_MS, FIRST_CRASHES, MORE_TIMES } from "./suspect-turns.ts";
 import { callInRead, JOB_TIME } from "./tables/commit-values.ts";
 import { eachName, LONG, MAX_NAMES } from "./tables/job-statements.ts";
-import type { Clock } from "../../../shared/clock.ts";
+import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { RepeatingTask } from "../../../shared/runtime/repeating-task.ts";
 import type { Replica } from "../../replica/replica.ts";
 
@@ -212,9 +212,10 @@ export function readJobReport(db: Db, seen: Seen): JobReport | null {
 const namesOf = (counts: readonly Pick<JobCounts, "name">[]): string[] =>
   counts.slice(0, MAX_REPORTED).map(({ name }) => name.slice(0, MAX_NAME_LETTERS));
 
-type CountedPool = Pick<Replica, "servedHead" | "read" | "setJobs" | "lsn" | "logTimeMs">;
+type CountedPool = Pick<Replica, "servedHead" | "on" | "read" | "setJobs" | "lsn" | "logTimeMs">;
 
 const COUNT_INTERVAL_MS = 10_000;
+const FIRST_COUNT_MS = 500;
 
 /**
  * Counts the jobs while this host serves the pool, for its report and metrics. Returns a function that ends it. @param rests
@@ -239,7 +240,17 @@ export function countJobs(pool: CountedPool, clock: Clock, rests = (): boolean =
     }
   };
   const repeated = new RepeatingTask({ clock, gapMs: COUNT_INTERVAL_MS, work });
-  return () => repeated.stop();
+  // Operators look right after a takeover, and must see the failed jobs then. The requests that have waited go first.
+  let cancelFirst: Cancel = () => undefined;
+  const unlisten = pool.on("primary", () => {
+    cancelFirst();
+    cancelFirst = clock.after(FIRST_COUNT_MS, () => void work());
+  });
+  return () => {
+    unlisten();
+    cancelFirst();
+    repeated.stop();
+  };
 }
 
 const isAtRest = ({ later, waiting, running, donePerMinute }: JobReport): boolean =>

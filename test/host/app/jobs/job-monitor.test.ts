@@ -21,6 +21,7 @@ it("a host that serves no more forgets the jobs that it has counted", async () =
         return serves ? store.head : null;
       },
       read: async (_, run) => store.read(run),
+      on: () => () => undefined,
       lsn: lsn(1),
       logTimeMs: 1000,
       setJobs: (jobs) => void (known = jobs),
@@ -46,6 +47,7 @@ it("a pool that has jobs and does not use them is counted once, and again when s
         return store.head;
       },
       read: async (_, run) => store.read(run),
+      on: () => () => undefined,
       lsn: lsn(1),
       logTimeMs: 1000,
       setJobs: (jobs) => void reports.push(jobs),
@@ -57,5 +59,27 @@ it("a pool that has jobs and does not use them is counted once, and again when s
   replicas.write((db) => addJob(db, { lsn: lsn(1), logTimeMs: 0 }, "mail", null));
   await clock.pass(MINUTE_MS);
   expect(reports.slice(1)).toMatchObject(Array.from({ length: 6 }, () => ({ waiting: 1 })));
+  stop();
+});
+
+it("a new primary counts its jobs within a second", async () => {
+  using replicas = new Replicas([jobTables]);
+  const store = replicas.primary;
+  const clock = new HandClock();
+  const [reports, listeners]: [(JobReport | null)[], (() => void)[]] = [[], []];
+  const stop = countJobs(
+    {
+      servedHead: store.head,
+      read: async (_, run) => store.read(run),
+      on: (_, listener) => (listeners.push(listener), () => undefined),
+      lsn: lsn(1),
+      logTimeMs: 1000,
+      setJobs: (jobs) => void reports.push(jobs),
+    },
+    clock,
+  );
+  listeners[0]?.();
+  await clock.pass(1000);
+  expect(reports).toMatchObject([{ failed: 0 }]);
   stop();
 });
