@@ -256,7 +256,19 @@ function statusOf(error: unknown): number | null {
 }
 
 const absent = (request: FastifyRequest): HotspareError =>
-  new HotspareError("HS_ROUTE_ABSENT", { method: request.method, target: request.url });
+  new HotspareError(
+    "HS_ROUTE_ABSENT",
+    { method: request.method, target: request.url },
+    hasOwnRoute(request)
+      ? { message: `The route for ${request.method} ${request.url} has found nothing to send, such as a file` }
+      : {},
+  );
+
+/** `reply.sendFile` ends in the handler for unknown routes if the file is missing. So does a route for all paths, which says nothing. */
+function hasOwnRoute({ server, method, url }: FastifyRequest): boolean {
+  const route = server.findRoute({ method, url }) as { readonly params: object } | null;
+  return route !== null && !("*" in route.params);
+}
 
 /** Fastify has no list of its parsers, so this asks for the usual types. */
 const USUAL = [

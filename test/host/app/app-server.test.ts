@@ -659,6 +659,18 @@ describe("the server answers with a problem document", () => {
     ["an error of Hotspare's", { url: "/coded" }, 503, "HS_WRITE_OVERLOAD"],
   ] as const;
 
+  it("that tells a route without its file from a missing route", async () => {
+    const { fastify } = await start((app) => {
+      for (const path of ["/page/:id", "/static/*"]) app.get(path, (_, reply) => reply.callNotFound());
+    });
+    const answers = await Promise.all(["/page/1?a=b", "/static/x", "/other"].map((url) => fastify.inject(url)));
+    expect(answers.map((answer) => answer.json().detail)).toEqual([
+      "The route for GET /page/1?a=b has found nothing to send, such as a file",
+      "No route for GET /static/x",
+      "No route for GET /other",
+    ]);
+  });
+
   for (const [name, call, status, code] of rows) {
     it(`for ${name}: ${status} ${code}`, async () => {
       const { fastify } = await start(app);
