@@ -208,7 +208,8 @@ function phasesOf({ incident, peerOrder }: PoolView, nowMs: number): LossPhases 
   const { cause } = incident;
   const troubleMs = waitingSinceMs(incident, incident.orderedMs ?? peerOrder?.sinceMs ?? nowMs);
   const detectedMs = Math.max(troubleMs, incident.detectedMs);
-  const agreedMs = Math.max(troubleMs, incident.agreedMs ?? detectedMs);
+  // Proxies may agree once more after the order, about a new primary that is slow.
+  const agreedMs = Math.max(troubleMs, Math.min(incident.agreedMs ?? detectedMs, incident.orderedMs ?? nowMs));
   const orderedMs = incident.orderedMs ?? agreedMs;
   return {
     cause,

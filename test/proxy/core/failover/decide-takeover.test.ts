@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { A, B, bootOf, C, fence, MAIN, primary, report, World, SETTINGS } from "../world.ts";
+import { poolEvents } from "../../../../proxy/core/change-events.ts";
 import { hex } from "../../fake-host.ts";
 import { statusOf } from "../../admin/status-of.ts";
 import type { HostReport } from "../../../../shared/wire/reports.ts";
@@ -435,6 +436,14 @@ describe("a host that distrusts its own clock", () => {
     const world = longDistrusted().heard(B, following(B));
     expect(world.view().order?.phases).toEqual({ detected: 0, agreed: 0, ordered: 0 });
     expect(servedPhases(world)).toMatchObject([{ cause: "clock", detectedMs: 0, agreedMs: 0, totalMs: 30 }]);
+  });
+
+  it("has no negative phase if proxies agree once more after the order", () => {
+    const before = longDistrusted().heard(B, following(B)).view();
+    const incident = { ...before.incident!, agreedMs: before.incident!.orderedMs! + 8000 };
+    const after = { ...before, state: "serving" as const };
+    const events = poolEvents({ ...before, incident }, after, new Map(), incident.agreedMs + 1000);
+    expect(events.at(-1)).toMatchObject({ phases: { agreedMs: 0, orderedMs: 0, servingMs: 9000 } });
   });
 
   it("is not the cause if it dies before that, and clients wait only from then on", () => {
