@@ -47,6 +47,6 @@ export interface LoadedApp {
   readonly newestLsn?: string;
   /** Absolute path of the worker's module, if there is one. */
   readonly worker?: string;
-  /** Hash of its own files, if it was loaded from a path. */
-  readonly code?: string;
+  /** Its own files, if it was loaded from a path. */
+  readonly code?: { readonly hash: string; isOutdated(nowMs: number): boolean };
 }

@@ -77,8 +77,8 @@ export interface ReplicaOptions {
   readonly onMembers?: boolean;
   /** Default of these three: the host has no other pool. */
   readonly claimRoom?: ClaimRoom;
-  /** `code` of the report. */
-  readonly code?: string | undefined;
+  /** Of the application, for the report. */
+  readonly code?: { readonly hash: string; isOutdated(nowMs: number): boolean } | undefined;
   readonly trials?: Turns;
   readonly entryTurns?: Turns;
   /** See `JournalReader`. Default: nobody is asked. */
@@ -349,7 +349,8 @@ export class Replica implements PoolAccess {
     const { otherHistory } = this.#options.localState;
     const { code } = this.#options;
     const state = {
-      ...(code !== undefined && { code }),
+      ...(code !== undefined && { code: code.hash }),
+      ...(code?.isOutdated(now) === true && { isCodeOutdated: true as const }),
       ...reportOf(this.#state, now, this.copyFault),
       ...workOf(work, now),
       ...(untried !== null && { untried }),

@@ -14,7 +14,7 @@ import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
 import { isJobWorker } from "../app/workers/worker-notices.ts";
-import { codeHashOf } from "../app/modules/code-hash.ts";
+import { loadedCode } from "../app/modules/code-hash.ts";
 import { importModule } from "../app/modules/import-module.ts";
 import { placesOfId } from "../store/schema/entry-place.ts";
 import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
@@ -53,7 +53,7 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
   }
   const app = checkApp(name, found);
   if (!isAbsolute(name)) return app;
-  return { ...app, code: codeHashOf([name, ...(app.worker === undefined ? [] : [app.worker])]) };
+  return { ...app, code: loadedCode([name, ...(app.worker === undefined ? [] : [app.worker])]) };
 }
 
 /** `process.exit` calls this at once, so the stack leads to the application. The log may not be written any more. */

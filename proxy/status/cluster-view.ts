@@ -32,7 +32,9 @@ interface Report extends Partial<Omit<HostReport, "probe" | "pools">> {
   /** Older hosts tell it only in a signed report. */
   readonly probe?: (NonNullable<ProbeBody["vault"]> & { readonly latencyMs?: number }) | undefined;
   readonly pools: readonly (Omit<ProbeBody["pools"][number], "epoch"> &
-    Partial<Pick<PoolReport, "work" | "fence" | "entriesMs" | "fenceRefused" | "code" | "failedWrites">>)[];
+    Partial<
+      Pick<PoolReport, "work" | "fence" | "entriesMs" | "fenceRefused" | "code" | "isCodeOutdated" | "failedWrites">
+    >)[];
 }
 
 export interface HeardHost {

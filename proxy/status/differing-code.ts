@@ -1,15 +1,15 @@
-/** Finds pools whose hosts run different code of the application. A takeover would then change the version. Pure. */
+/** Finds hosts that run other code of an application than other hosts, or than their disks have. A takeover would change or mix versions. Pure. */
 import type { PoolReport } from "../../shared/wire/reports.ts";
 
 export const SAME_CODE_CURE =
-  "choose one version, and give it to the standbys first. Restart the last host with another version only when hotspare switchover has shown that the chosen one serves; see docs/upgrade.md, Your application";
+  "choose one version, put it on the standbys, and restart them. Restart the last host with another version only when hotspare switchover has shown that the chosen one serves; see docs/upgrade.md, Your application";
 
 /** More names would hide the hosts. */
 const MAX_NAMES = 3;
 
 export type CodeReport = Pick<
   PoolReport,
-  "pool" | "code" | "schemaProblem" | "untried" | "workerProblem" | "failedWrites" | "work"
+  "pool" | "code" | "isCodeOutdated" | "schemaProblem" | "untried" | "workerProblem" | "failedWrites" | "work"
 >;
 
 /** Such a version has a finding of its own, whose cure needs a host with the other one. */
@@ -23,15 +23,36 @@ const isInDoubt = ({ schemaProblem, untried, workerProblem, failedWrites, work }
 export function differingCode(reported: readonly (CodeReport & { readonly host: string })[]): readonly string[] {
   const known = reported.filter(({ code }) => code !== undefined);
   if (known.some(isInDoubt)) return [];
-  const differing = [...Map.groupBy(known, ({ pool }) => pool)].flatMap(([pool, entries]) => {
-    const shares = [...Map.groupBy(entries, ({ code }) => code)].map(
-      ([code, same]) => `${code} (${same.map(({ host }) => host).join(", ")})`,
-    );
-    return shares.length > 1 ? [{ pool, shares: shares.join("; ") }] : [];
+  const pools = [...Map.groupBy(known, ({ pool }) => pool)];
+  const differing = pools.flatMap(([pool, entries]) => {
+    const shares = [...Map.groupBy(entries, ({ code }) => code)].map(([code, same]) => `${code} (${hostsOf(same)})`);
+    return shares.length > 1 ? [{ pool, said: shares.join("; ") }] : [];
   });
-  return [...Map.groupBy(differing, ({ shares }) => shares)].map(([shares, all]) => {
-    const names = all.map(({ pool }) => pool).join(", ");
-    const pools = all.length > MAX_NAMES ? `${all.length} pools` : `${all.length === 1 ? "pool" : "pools"} ${names}`;
-    return `the hosts run different code for ${pools}: ${shares}`;
+  const outdated = pools.flatMap(([pool, entries]) => {
+    const said = hostsOf(entries.filter(({ isCodeOutdated }) => isCodeOutdated));
+    return said === "" ? [] : [{ pool, said }];
   });
+  return [
+    ...sentences(differing, (names, shares) => `the hosts run different code for ${names}: ${shares}`),
+    ...sentences(
+      outdated,
+      (names, hosts) => `the code for ${names} has changed on the disk since the start of ${hosts}: ${ONLY_WORKERS}`,
+    ),
+  ];
 }
+
+const ONLY_WORKERS = "the application stays the old one until a restart, but a worker that starts loads the new files";
+
+const hostsOf = (entries: readonly { readonly host: string }[]): string => entries.map(({ host }) => host).join(", ");
+
+const sentences = (
+  found: readonly { readonly pool: string; readonly said: string }[],
+  sentence: (pools: string, said: string) => string,
+): readonly string[] =>
+  [...Map.groupBy(found, ({ said }) => said)].map(([said, all]) => {
+    const names = all.map(({ pool }) => pool).join(", ");
+    return sentence(
+      all.length > MAX_NAMES ? `${all.length} pools` : `${all.length === 1 ? "pool" : "pools"} ${names}`,
+      said,
+    );
+  });

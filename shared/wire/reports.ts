@@ -71,6 +71,8 @@ export const PoolReport = Type.Object({
   entriesMs: Type.Optional(Millis),
   /** Hash of the files of the application, as this host has loaded them. Absent: it has none, or an older host. */
   code: Type.Optional(Text),
+  /** These files have changed on its disk since. Absent: they have not, or the host does not know. */
+  isCodeOutdated: Type.Optional(Type.Literal(true)),
   /** Why the workers of the application end again and again here; absent: they do not. */
   workerProblem: Type.Optional(Text),
   /** From a standby whose application failed its writes when this process last served. Absent: it did not, or an older host. */

@@ -31,6 +31,7 @@ test("status, doctor and upgrade check name hosts with different code, until the
   expect(await nodes.output("doctor")).not.toContain("different code");
 
   deploy("v2");
+  await until(async () => (await nodes.output("status")).includes("on the disk since the start of host-a, host-b"));
   await restart("host-b");
   expect(await nodes.output("doctor")).toMatch(DIFFERENT);
   expect(await nodes.output("upgrade", "check")).toMatch(DIFFERENT);

@@ -3,7 +3,9 @@
  * imports in the text: the modules that Node.js has loaded differ with the pools of a thread and with their requests.
  */
 import { createHash } from "node:crypto";
+import { statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
 import { sourceAt } from "../calls/source/source-text.ts";
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*["'](\.\.?\/[^"'\n]*)["']/g;
@@ -11,19 +13,65 @@ const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*["'](\.\.?\/[^"'\n]*)
 const CODE = /\.[cm]?[jt]s$/;
 const MAX_FILES = 200;
 const HASH_LETTERS = 8;
+/** So often the files are looked at. */
+const LOOK_MS = 5000;
 
 /** A thread keeps the modules that it has loaded, also when their files change. */
-const known = new Map<string, string>();
+const known = new Map<string, LoadedCode>();
 
 /** Covers the files and what they import, but no packages, and no paths. Call it right after the import. */
-export function codeHashOf(entries: readonly string[]): string {
+export function loadedCode(entries: readonly string[]): LoadedCode {
   const key = entries.join("\0");
-  const hash = known.get(key) ?? hashFiles(entries);
-  known.set(key, hash);
-  return hash;
+  const code = known.get(key) ?? new LoadedCode(entries);
+  known.set(key, code);
+  return code;
 }
 
-function hashFiles(entries: readonly string[]): string {
+export class LoadedCode {
+  readonly hash: string;
+  readonly #entries: readonly string[];
+  /** `null`: the files are on a share, which could hang this thread. */
+  #onDisk: (HashedFiles & { readonly stamp: string }) | null;
+  #lookMs = 0;
+
+  constructor(entries: readonly string[]) {
+    const hashed = hashFiles(entries);
+    const isLocal = entries.every((file) => !isNetwork(fileSystemOf(file)));
+    this.hash = hashed.hash;
+    this.#entries = entries;
+    this.#onDisk = isLocal ? { ...hashed, stamp: stampOf(hashed.files) } : null;
+  }
+
+  /** Whether the disk has other code now. A worker that starts would load that, beside the application of before. */
+  isOutdated(nowMs: number): boolean {
+    if (this.#onDisk === null) return false;
+    if (nowMs >= this.#lookMs) {
+      this.#lookMs = nowMs + LOOK_MS;
+      // Before the hash, so that a change between the two is found at the next look.
+      const stamp = stampOf(this.#onDisk.files);
+      if (stamp !== this.#onDisk.stamp) this.#onDisk = { ...hashFiles(this.#entries), stamp };
+    }
+    return this.#onDisk.hash !== this.hash;
+  }
+}
+
+interface HashedFiles {
+  readonly hash: string;
+  readonly files: readonly string[];
+}
+
+const stampOf = (files: readonly string[]): string => files.map(changeOf).join();
+
+function changeOf(file: string): string {
+  try {
+    const { ctimeMs, size } = statSync(file);
+    return `${ctimeMs} ${size}`;
+  } catch {
+    return "";
+  }
+}
+
+function hashFiles(entries: readonly string[]): HashedFiles {
   const hash = createHash("sha256");
   const files = new Set(entries);
   for (const file of files) {
@@ -34,7 +82,7 @@ function hashFiles(entries: readonly string[]): string {
       if (imported !== null && CODE.test(imported)) files.add(imported);
     }
   }
-  return hash.digest("hex").slice(0, HASH_LETTERS);
+  return { hash: hash.digest("hex").slice(0, HASH_LETTERS), files: [...files] };
 }
 
 /** `null`: there is no such file, as for an import in a comment. */

@@ -79,9 +79,9 @@ function maintenance({ maintenance: present = null }: Whole): Finding | null {
 
 function otherCode({ differingCode: texts = [] }: Whole): Finding | null {
   if (texts.length === 0) return null;
-  const same = step("Give all hosts the same version, standbys first.", "", "hotspare upgrade check");
+  const same = step("Restart all hosts with the same version, standbys first.", "", "hotspare upgrade check");
   return {
-    ...warn("A takeover would change the version of the application.", sentence(texts.join("; ")), same),
+    ...warn("The hosts have several versions of the application.", sentence(texts.join("; ")), same),
     lines: texts.map((text) => warning("versions", text, SAME_CODE_CURE)),
   };
 }

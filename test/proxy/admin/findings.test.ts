@@ -117,7 +117,7 @@ describe("the status page begins with", () => {
   test("hosts with different code, in place of the promise that nothing is to do", () => {
     const differingCode = ["the hosts run different code for pool main: 11111111 (host-a); 22222222 (host-b)"];
     expect(findings({ ...statusOf(followed()), differingCode })).toMatchObject([
-      { tone: "warn", headline: "A takeover would change the version of the application." },
+      { tone: "warn", headline: "The hosts have several versions of the application." },
     ]);
   });
 

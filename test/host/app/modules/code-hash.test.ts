@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { codeHashOf } from "../../../../host/app/modules/code-hash.ts";
+import { loadedCode } from "../../../../host/app/modules/code-hash.ts";
 
 const FILES: Readonly<Record<string, string>> = {
   "app.ts": `import { a } from "./lib/a.ts";\nimport settings from "./settings.json";\n// import "./gone.ts";\n`,
@@ -13,6 +13,8 @@ const FILES: Readonly<Record<string, string>> = {
   "settings.json": "{}",
   "unused.ts": "",
 };
+
+const codeHashOf = (entries: readonly string[]): string => loadedCode(entries).hash;
 
 function machine(changed: Readonly<Record<string, string>> = {}): string {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-code-"));
@@ -38,4 +40,18 @@ test("the hash stays when the files change after the import, because the thread 
   const loaded = codeHashOf([app]);
   writeFileSync(app, "// v2");
   expect(codeHashOf([app])).toBe(loaded);
+});
+
+test("the code is outdated while a file on the disk has other content, also one that was missing at the start", () => {
+  const app = machine();
+  const [worker, imported] = [join(dirname(app), "jobs.ts"), join(dirname(app), "lib/a.ts")];
+  const code = loadedCode([app, worker]);
+  let nowMs = 0;
+  const isOutdatedAfter = (change: () => void): boolean => {
+    change();
+    return code.isOutdated((nowMs += 5000));
+  };
+  expect(isOutdatedAfter(() => writeFileSync(imported, `${FILES["lib/a.ts"]}// v2`))).toBe(true);
+  expect(isOutdatedAfter(() => writeFileSync(imported, FILES["lib/a.ts"]!))).toBe(false);
+  expect(isOutdatedAfter(() => writeFileSync(worker, "export default 1;"))).toBe(true);
 });
