@@ -659,7 +659,7 @@ describe("the server answers with a problem document", () => {
     ["an error of Hotspare's", { url: "/coded" }, 503, "HS_WRITE_OVERLOAD"],
   ] as const;
 
-  it("that tells a route without its file from a missing route", async () => {
+  it("a route without its file is told apart from a missing route", async () => {
     const { fastify } = await start((app) => {
       for (const path of ["/page/:id", "/static/*"]) app.get(path, (_, reply) => reply.callNotFound());
     });
