@@ -1,7 +1,7 @@
 /**
  * Measures the cost of pools, in the released version and in today's: for each number of them, on one idle cluster of three hosts and two proxies, the size of
  * a host's heartbeat and the CPU time and memory of hosts and proxies; and after a host was killed, the time until
- * others serve all its pools.
+ * others serve all its pools, and how long a client waits that writes to the last of them.
  *
  *     node bench/pools.ts [--pools 1,12,100,300] [--idle 10] [--versions f5de56e,today] [--members] [--tls]
  */
@@ -9,6 +9,8 @@ import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { Authority } from "../test/certificates.ts";
 import { Nodes, type Status } from "../test/cluster/nodes.ts";
+import { askByName } from "../test/cluster/named-request.ts";
+import { Writers } from "../test/cluster/writers.ts";
 import { ClusterClient } from "../deploy/cli/cluster/cluster-client.ts";
 import { SILENT } from "../test/deploy/console.ts";
 import { plainTable } from "../deploy/cli/terminal/plain-table.ts";
@@ -46,6 +48,7 @@ interface Figures {
   readonly memory: readonly [number, number];
   readonly moved: number;
   readonly takenOverMs: number;
+  readonly pauseMs: number;
 }
 
 async function measure(count: number, { name, program }: Version): Promise<Figures> {
@@ -72,11 +75,16 @@ async function measure(count: number, { name, program }: Version): Promise<Figur
     const cpu = await idleCpu(nodes);
     const memory = [meanMiB(nodes, HOSTS), meanMiB(nodes, PROXIES)] as const;
     const victim = busiest(await nodes.status());
+    const writers = await writeTo(nodes, victim.last);
     const killedMs = performance.now();
     await nodes.signal(victim.host, "SIGKILL");
     await served(nodes, pools.length, { gone: victim.host, standbys: 0 });
     const takenOverMs = performance.now() - killedMs;
+    const before = writers.acknowledged.length;
+    await until(() => writers.acknowledged.length > before);
+    await writers.stop();
     return {
+      pauseMs: writers.longestPauseMs,
       version: name,
       pools: count,
       startedMs,
@@ -116,9 +124,18 @@ async function served(nodes: Nodes, count: number, { gone, standbys }: Wanted): 
   }, PATIENCE);
 }
 
-function busiest({ pools }: Status): { readonly host: string; readonly pools: number } {
-  const loads = HOSTS.map((host) => ({ host, pools: pools.filter(({ primary }) => primary === host).length }));
-  return loads.toSorted((a, b) => b.pools - a.pools)[0] ?? { host: HOSTS[0], pools: 0 };
+function busiest({ pools }: Status): { readonly host: string; readonly pools: number; readonly last: string } {
+  const [own = []] = [...Map.groupBy(pools, ({ primary }) => primary).values()].toSorted((a, b) => b.length - a.length);
+  return { host: own[0]?.primary ?? HOSTS[0], pools: own.length, last: own.at(-1)?.id ?? "" };
+}
+
+async function writeTo(nodes: Nodes, pool: string): Promise<Writers> {
+  const host = `${pool}.test`;
+  await askByName(`${nodes.url()}/spaces/load`, { host, method: "PUT", body: "{}" });
+  const writers = new Writers({ url: () => nodes.url(), clients: 1, space: "load", host, restMs: 50 });
+  await rest(3);
+  writers.longestPauseMs = 0;
+  return writers;
 }
 
 /** Asks a host as a proxy does. */
@@ -181,6 +198,7 @@ function print(figures: readonly Figures[]): void {
     "proxy memory",
     "moved",
     "served again after",
+    "pause of a client",
   ];
   process.stdout.write(`${plainTable(head, figures.map(rowOf))}\n`);
 }
@@ -199,6 +217,7 @@ const rowOf = (figures: Figures): readonly (string | number)[] => {
     `${memory[1].toFixed(0)} MiB`,
     moved,
     `${(takenOverMs / 1000).toFixed(2)} s`,
+    `${(figures.pauseMs / 1000).toFixed(2)} s`,
   ];
 };
 

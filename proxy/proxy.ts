@@ -6,7 +6,7 @@ import { Registry } from "prom-client";
 import type { Config, ProxyConfig } from "../shared/config/settings/config.ts";
 import { initialStatus, type ConfigStatus } from "../shared/live-config/config-status.ts";
 import { reasonOf, unreachable } from "../shared/errors.ts";
-import { randomId, type BootId, type NodeId } from "../shared/ids.ts";
+import { randomId, type BootId, type NodeId, type PoolId } from "../shared/ids.ts";
 import { poolDecisions } from "../shared/formats/revisions/decisions.ts";
 import type { AddressKeeper } from "./addresses/address-keeper.ts";
 import type { SendSnapshot } from "./addresses/keeper-snapshot.ts";
@@ -22,6 +22,7 @@ import { areEqual } from "./core/gossip/are-equal.ts";
 import { Gossiper } from "./nodes/gossip-exchange.ts";
 import { messageHandlers } from "./nodes/message-handlers.ts";
 import { ProbeDispatcher } from "./nodes/probe-dispatcher.ts";
+import { OrderSender } from "./nodes/order-sender.ts";
 import { HeartbeatsOnly } from "./nodes/heartbeats-only.ts";
 import { HostAddresses } from "./nodes/host-addresses.ts";
 import { logEvent, logProtocol } from "./admin/log-event.ts";
@@ -43,7 +44,7 @@ import type { ProxyOptions } from "./proxy-options.ts";
 import type { RunningProxy } from "./running-proxy.ts";
 import { openNotifier, type Notifier } from "./notify/notifier.ts";
 import { SelfMonitor } from "./self/self-monitor.ts";
-import { sendPromote, type TakeoverOrderOptions } from "./nodes/takeover-orders.ts";
+import type { TakeoverOrderOptions } from "./nodes/takeover-orders.ts";
 import { openTraffic, trafficSettings } from "./open-traffic.ts";
 import { ownEntry, proxyRules, voteWaitMs } from "./proxy-rules.ts";
 import { WakeTimer } from "./wake-timer.ts";
@@ -69,6 +70,7 @@ class ProxyNode {
   readonly #protocolMismatches: ProtocolMismatches;
   readonly #tlsRefusals: Refusals;
   readonly #probeDispatcher: ProbeDispatcher;
+  readonly #orders: OrderSender;
   readonly #gossiper: Gossiper;
   readonly #traffic: Traffic;
   readonly #listeners: NodeListeners;
@@ -90,6 +92,7 @@ class ProxyNode {
 
   readonly #peers = (): readonly PeerProxy[] =>
     otherProxies(this.#state.gossip, this.#options.clock.monotonicMs(), this.#rules.gossip);
+  readonly #parked = (pool: PoolId): number => this.#traffic.parked(pool).requests;
   /** Tells the other proxies what is new about this one. */
   readonly #report = (): void => {
     const own = this.#selfMonitor.state();
@@ -139,6 +142,7 @@ class ProxyNode {
       revision: () => this.#state.decisions.revision,
       voting: () => this.#orderOptions(),
     });
+    this.#orders = new OrderSender({ ...shared, pools: () => this.#state.pools, parked: this.#parked });
     this.#gossiper = new Gossiper({
       ...shared,
       proxies: () => this.#config.proxies,
@@ -173,7 +177,7 @@ class ProxyNode {
       hosts: () => this.#state.hosts,
       onShown: onChange,
     });
-    this.#notifier = openNotifier(options, { ...common, status: () => this.status() });
+    this.#notifier = openNotifier(options, { ...common, status: () => this.status(), state: () => this.#state });
     this.#metrics = proxyMetrics({
       register: this.#register,
       status: () => this.status(),
@@ -263,7 +267,7 @@ class ProxyNode {
       rules: this.#rules,
       protocolProblem: (node) => this.#protocolMismatches.of(node),
       tlsRefusal: (host) => this.#tlsRefusals.of(host),
-      parked: (pool) => this.#traffic.parked(pool).requests,
+      parked: this.#parked,
       workers: this.#traffic.workers(),
       addresses: this.#keeper?.status() ?? [],
       members: this.#options.members?.() ?? [],
@@ -320,6 +324,7 @@ class ProxyNode {
     for (const effect of step.effects)
       if (!awaitsDecisions(effect, before, step.state)) this.#perform(effect);
       else queueMicrotask(() => this.#traffic.setRoute(effect.pool, this.#state.routes.get(effect.pool) ?? null));
+    if (event.type === "probeAnswered") this.#orders.hear(event.report.pools);
     if (event.type === "probeAnswered") this.#traffic.onHostAlive(event.host, event.sentMs);
     if (event.type === "probeAnswered" || event.type === "probeFailed") this.#selfMonitor.onExchange();
   }
@@ -331,9 +336,7 @@ class ProxyNode {
       case "askVote":
         return this.#run(this.#probeDispatcher.send(effect));
       case "promote":
-        return this.#run(
-          sendPromote(effect.pool, effect.order, this.#addresses.of(effect.order.host), this.#orderOptions()),
-        );
+        return this.#run(this.#orders.send(effect.pool, effect.order));
       case "gossip":
         return this.#run(this.#gossiper.exchange(effect.exchange));
       case "route":

@@ -2,7 +2,7 @@
  * The programs that a benchmark compares within one run: the released one and today's, bundled in the same way. Their
  * nodes start with `Nodes.make({ program })`.
  */
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
 import { setup } from "../../test/build-program.ts";
 import { BUNDLE_VARIABLE } from "../../test/program.ts";
 import { releasedMain } from "../../test/released/released-program.ts";
@@ -26,8 +26,9 @@ export async function versionsOption(text: string): Promise<readonly Version[]> 
     [TODAY]: join(process.env[BUNDLE_VARIABLE] ?? "", "deploy", "cli", "main.js"),
   };
   return text.split(",").map((name) => {
-    const program = programs[name];
-    if (program === undefined) throw new Error(`--versions: found ${name}, expected ${BOTH}, or one of them`);
+    const program = isAbsolute(name) ? name : programs[name];
+    if (program === undefined)
+      throw new Error(`--versions: found ${name}, expected ${BOTH}, one of them, or the path of a main.js`);
     return { name, program };
   });
 }

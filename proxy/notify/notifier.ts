@@ -6,6 +6,7 @@ import { rest, type Clock } from "../../shared/clock.ts";
 import type { Config, NotifyConfig } from "../../shared/config/settings/config.ts";
 import type { HiddenText } from "../../shared/config/settings/hidden-text.ts";
 import { reasonOf } from "../../shared/errors.ts";
+import { maintenanceAt, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { sha256 } from "../../shared/hash.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import type { Log } from "../../shared/log.ts";
@@ -51,6 +52,7 @@ export interface NotifierOptions extends NotifierNetwork {
   readonly log: Log;
   readonly config: () => Config;
   readonly status: () => ProxyStatus;
+  readonly state: () => { readonly decisions: Decisions };
   readonly peers: () => readonly PeerProxy[];
   /** Whether this process takes part in the cluster: another one may have taken its place. */
   readonly takesPart: () => boolean;
@@ -104,7 +106,9 @@ export class Notifier {
   }
 
   #tell(notice: Notice): void {
-    if (!this.#isOn || this.#options.status().maintenance !== null) return;
+    const { state, clock } = this.#options;
+    // Not by the status: with many pools it takes milliseconds, and a takeover brings a notice for each pool.
+    if (!this.#isOn || maintenanceAt(state().decisions, clock.wallMs()) !== null) return;
     this.#board = happened(this.#board, notice, [...this.#places().keys()], this.#nowMs);
   }
 

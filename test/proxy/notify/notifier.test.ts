@@ -7,6 +7,7 @@ import { noticeSender } from "../../../proxy/notify/send-notice.ts";
 import type { ProxyStatus } from "../../../proxy/status/proxy-status.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
+import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { followed } from "../../pictures/screens.ts";
 import { fasterClock } from "../../quick-clock.ts";
@@ -46,6 +47,7 @@ function start(isOriginal = true): { readonly problems: () => readonly string[] 
     {
       config: () => config,
       status: () => status,
+      state: () => ({ decisions: NO_DECISIONS }),
       peers: () => [],
       takesPart: () => true,
       onReport: () => undefined,
