@@ -124,6 +124,7 @@ const LAYERS: readonly string[] = [
   "shared/runtime",
   "shared/runtime/metrics",
   "shared/runtime/output",
+  "shared/runtime/queues",
   "shared/runtime/threads",
   "shared/wire/transport",
   "shared/wire",
