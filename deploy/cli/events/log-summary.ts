@@ -30,6 +30,7 @@ import {
   STEP_RENAMED,
   SLIP_WAITED,
   CALLBACK_FAILED,
+  VALUE_FRESH,
   VALUE_MISSED,
   VALUES_MISSING,
   WRITE_KEYLESS,
@@ -328,6 +329,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [PROMISE_SENT]: (fields) => mistake(`${requestOf(fields)}: an \`await\` is missing in the route`, fields),
     [ROUTE_SILENT]: (fields) => mistake(`${requestOf(fields)} gets no response from the route`, fields),
     [VALUE_MISSED]: (fields) => mistake(`${prefixOf(fields["request"])}the result of the pool is misread`, fields),
+    [VALUE_FRESH]: (fields) =>
+      mistake(`${prefixOf(fields["request"])}the client may get a value that was never stored`, fields),
     [HELPER_UNAWAITED]: (fields) => mistake(`${prefixOf(fields["request"])}an await is missing`, fields),
     [JSON_EMPTY]: (fields) => mistake(`${prefixOf(fields["request"])}a result loses its content`, fields),
     [SOCKET_UNAWAITED]: (fields) =>

@@ -7,6 +7,7 @@ import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
 import { OWN_CALLBACK, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
+import { freshValueAt } from "./source/fresh-value.ts";
 import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
@@ -38,6 +39,7 @@ export const STEP_RENAMED = "a step of a job has another name in each attempt, a
 export const PROMISE_SENT = "a response of the application has a promise, which the client gets as {}";
 export const ROUTE_SILENT = "a request of the application gets no response";
 export const VALUE_MISSED = "the application misreads a result of the pool";
+export const VALUE_FRESH = "after a takeover the application may answer with a value that it has not stored";
 export const HELPER_UNAWAITED = "the application takes a promise for its result";
 export const NUMBER_IN_TEXT = "a whole number has become a text that ends with .0";
 export const OBJECT_IN_TEXT = "an object has become a text in a value of an SQL statement";
@@ -237,6 +239,8 @@ export class SlipLog {
     this.#returns.add(place);
     const missed = find(place);
     if (missed !== null) this.#log.warn({ ...missed, request }, VALUE_MISSED);
+    const reason = request === null ? null : freshValueAt(place);
+    if (reason !== null) this.#log.warn({ place, request, reason }, VALUE_FRESH);
   }
 
   /** The request has begun a write while one of its functions still waited for a read. */

@@ -89,6 +89,24 @@ export function restOfFunction(place: string): string {
   return withoutBlocks(code.slice(at)).split(/[{}]/, 1)[0] ?? "";
 }
 
+/** The same for the code that has run before the place. */
+export function startOfFunction(place: string): string {
+  const { bare, at } = codeAt(place);
+  const before = withoutBlocks(flattened(bare).slice(0, at));
+  const isInBlock = before.includes("{") && before.split(/[{;]/).at(-1)?.includes("=>") !== true;
+  return isInBlock ? before.slice(before.lastIndexOf("{") + 1) : "";
+}
+
+/** Returns what follows the call at a place in its function: without texts and comments, and with them. */
+export function behindCall(place: string): readonly [code: string, source: string] {
+  const [before, , call] = aroundCall(place);
+  const from = before.length + call.length;
+  const code = flattened(codeAt(place).bare).slice(from);
+  let depth = 0;
+  const end = [...code.matchAll(/[{}]/g)].find(([brace]) => (depth += brace === "{" ? 1 : -1) < 0)?.index ?? 0;
+  return [code.slice(0, end), sourceAt(place).slice(from, from + end)];
+}
+
 /** Leaves only the braces of functions. Those of `if`, `try` and their like become semicolons, and those of objects spaces. */
 function flattened(code: string): string {
   /** For each open bracket: what stands for it; `null`: it stays. */

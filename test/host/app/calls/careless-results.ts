@@ -1,4 +1,5 @@
 /** Routes of the careless application whose writes commit something other than their response says. */
+import { randomUUID } from "node:crypto";
 import type { App } from "../../../../host/api/public.ts";
 
 const INSERT = "insert into t (name) values (?)";
@@ -7,6 +8,11 @@ export const carelessResults: App = async (app, { pool }) => {
   app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
   app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
+  app.post("/random-id", async (request) => {
+    const id = randomUUID();
+    await pool.write(request, (db) => db.prepare(INSERT).run(id));
+    return { id };
+  });
   app.post("/unreturned-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       void reply.code(400).send("no name");

@@ -42,6 +42,7 @@ it.each([
   ["/select-by-run", "run() returns no rows", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/written-error", "Write `throw`", "pool.write"],
+  ["/random-id", "`id` is random, and a takeover may run the handler again", "pool.write"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
   expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);

@@ -1,0 +1,44 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, it } from "vitest";
+import { freshValueAt } from "../../../../host/app/calls/source/fresh-value.ts";
+import { temporaryFolder } from "../../../shared/config/example-config.ts";
+
+const folder = temporaryFolder();
+let files = 0;
+
+const ID = "const id = randomUUID();";
+
+function isNamed(before: string, after: string, outside = ""): boolean {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  const write = "const { value } = await pool.write(request, (db) => {\n return insert(db, id);\n });";
+  const next = "app.get('/:id', ({ params: { id } }) => `${id}`);";
+  writeFileSync(
+    file,
+    `export default (app) => { ${outside}\napp.post("/", async (request, reply) => { ${before}\n${write}\n${after}\n});\n${next}\n};`,
+  );
+  return freshValueAt(`${file}:3:${write.indexOf("write") + 1}`) !== null;
+}
+
+it.each([
+  [ID, "return { id };"],
+  [ID, "return reply.redirect(`/orders/${id}`);"],
+  [ID, 'if (value) { reply.setCookie("session", id); }'],
+  ['const id = crypto.randomBytes(16).toString("hex")', "return { token: id }"],
+  ["const id = { key: nanoid(), ...request.body };", "return { ...id };"],
+  ["const id = Math.random();\t if (!request.body) { return 400; }", "await sendMail(id);"],
+])("the host names a handler with %s that goes on with %s", (before, after) =>
+  expect(isNamed(before, after)).toBe(true),
+);
+
+it.each([
+  ["answers from the value", ID, "return { id: value.id };", ""],
+  ["answers with nothing", ID, "", ""],
+  ["looks whether the write was repeated", ID, "return replayed ? value : id;", ""],
+  ["takes the id from the client", "const id = request.body.id; const salt = randomBytes(8);", "return id;", ""],
+  ["has a function that makes ids", "const id = () => randomUUID();", "return id.name;", ""],
+  ["uses a value of its process", "", "return id;", ID],
+  ["does not write the random value", "const trace = randomUUID();", "return { trace };", ""],
+])("the host names no handler that %s", (_, before, after, outside) =>
+  expect(isNamed(before, after, outside)).toBe(false),
+);
