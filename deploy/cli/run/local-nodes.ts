@@ -34,6 +34,7 @@ export interface LocalNodesOptions {
   readonly unanswered: () => Promise<readonly string[]>;
   /** Returns whether a host could take over each pool with its present code. */
   readonly successors: () => Promise<Successors>;
+  readonly haveStandbysNoCode: () => Promise<boolean>;
   readonly note: (text: string) => void;
   readonly onSummary: (news: LogSummary, node: LocalNode) => void;
   /** Whether the application starts anew after each change of its files. */
@@ -84,6 +85,7 @@ export class LocalNodes {
         return this.#hosts.filter(({ id }) => ids.includes(id));
       },
       successors: options.successors,
+      haveStandbysNoCode: options.haveStandbysNoCode,
       // Standbys that end because all stop say nothing about the new code.
       note: (text) => void (this.#stopped === null && options.note(text)),
     });

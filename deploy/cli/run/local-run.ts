@@ -25,7 +25,7 @@ import { prepareFolder, type FolderOptions, type PreparedFolder } from "./prepar
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { UpReport } from "./up-report.ts";
 import { deletedCluster, hasServerData, isDeleted } from "./damaged-folder.ts";
-import { findSuccessors, findUnanswered } from "./watch/find-successors.ts";
+import { findSuccessors, findUnanswered, haveStandbysNoCode } from "./watch/find-successors.ts";
 import { watchedFolders, watchFiles } from "./watch/watched-files.ts";
 
 export interface UpOptions extends FolderOptions, ServerOptions, JsonOption {
@@ -92,6 +92,7 @@ class LocalRun {
         config.pools.some(({ run }) => run !== null)
           ? await findUnanswered(config, sockets.control, context.clock)
           : [],
+      haveStandbysNoCode: () => haveStandbysNoCode(config, sockets.control, context.clock),
       successors: async () => await findSuccessors(config, sockets.control, context.clock),
       note: (text) => this.#report.note(text),
       logs: this.#logs,

@@ -29,6 +29,8 @@ export interface AppRenewalOptions {
   readonly unanswered: () => Promise<readonly WatchedHost[]>;
   /** Returns whether a host could take over each pool with its present code. */
   readonly successors: () => Promise<Successors>;
+  /** Returns whether a takeover is enough to start the new code. Default: it is not. */
+  readonly haveStandbysNoCode?: () => Promise<boolean>;
   readonly note: (text: string) => void;
 }
 
@@ -37,6 +39,8 @@ const CALM_MS = 50;
 const LOOK_MS = 20;
 /** One standby is enough for the new code, and is ready sooner if no other one starts beside it. */
 const OTHERS_AFTER_MS = 2500;
+/** The server starts sooner if the host that it has left starts after it. */
+const SERVER_FIRST_MS = 700;
 /** A host that stops hands its pools over within this time, or not at all. */
 const HANDOVER_MS = 15_000;
 
@@ -121,6 +125,7 @@ export class AppRenewal {
     // Their clients wait for the new code, and lose nothing.
     const urgent = (await unanswered()).filter((host) => this.#start(host, "SIGTERM"));
     if (urgent.length > 0) await this.#untilOneIsReady(urgent);
+    else if (await this.#isTakeoverEnough()) return await this.#renewServing(undefined, SERVER_FIRST_MS);
     const left = hosts.filter((host) => !urgent.includes(host) && !(hasSpare && this.#isLeaving(host)));
     const serving = this.#serving(left);
     const rankOf = (host: WatchedHost): number => (this.#offline.has(host) ? -1 : Number(host.isPrepared === true));
@@ -138,12 +143,17 @@ export class AppRenewal {
     await this.#renewServing(serving);
   }
 
-  async #renewServing(serving = this.#serving(this.#options.hosts)): Promise<void> {
+  async #isTakeoverEnough(): Promise<boolean> {
+    const { haveStandbysNoCode, successors } = this.#options;
+    return this.#hasSpare() && (await haveStandbysNoCode?.()) === true && (await successors()) === "ready";
+  }
+
+  async #renewServing(serving = this.#serving(this.#options.hosts), afterMs = 0): Promise<void> {
     this.#isUnfinished = false;
     for (const host of serving) {
       // A later change makes all of them start once more.
       if (this.#changed !== null) return;
-      if (this.#start(host, "SIGTERM")) await this.#untilOneIsReady([host]);
+      if (this.#start(host, "SIGTERM", afterMs)) await this.#untilOneIsReady([host]);
     }
   }
 

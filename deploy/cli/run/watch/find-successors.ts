@@ -37,6 +37,19 @@ export async function findUnanswered(
   return (await Promise.all(all)).flat();
 }
 
+/** Returns whether all hosts answer, and no standby has loaded code: an existing server reads its own only when it starts. */
+export async function haveStandbysNoCode(
+  { hosts, pools }: Pick<Config, "hosts" | "pools">,
+  sockets: NodeSockets["control"],
+  clock: Clock,
+): Promise<boolean> {
+  if (pools.some(({ run }) => run === null)) return false;
+  const question = { path: "/health", sockets, clock, timeoutMs: TIMEOUT_MS };
+  const answers = await Promise.all(hosts.map(({ control: address }) => askJson({ ...question, address }, ProbeBody)));
+  // A server may start in advance, and an application may have been added since the start of `up`.
+  return answers.every(({ body }) => body?.pools.every(({ serving, program }) => serving === (program !== undefined)));
+}
+
 const isUnanswered = ({ program }: Pick<PoolHealth, "program">): boolean =>
   program !== undefined && program.state !== "answers";
 

@@ -251,3 +251,25 @@ test("a host that still finishes a response is left alone, and does not delay th
   expect(renewed.slice(2)).toEqual(["first SIGTERM", "third SIGKILL", "second SIGTERM"]);
   expect(notes.filter((text) => !text.includes("has changed"))).toEqual([]);
 });
+
+test.each([
+  ["ready", "primary SIGTERM"],
+  ["later", "standby SIGKILL"],
+] as const)("an existing server gets new code by a handover alone, if a standby is ready: %s", async (found, first) => {
+  const renewed: string[] = [];
+  const host = (id: string): WatchedHost => ({ pid: 1, renew: (signal) => renewed.push(`${id} ${signal}`) > 0 });
+  const hosts = [host("primary"), host("standby")];
+  const renewal = new AppRenewal({
+    clock: systemClock,
+    hosts,
+    serves: (one) => one === hosts[0],
+    unanswered: async () => [],
+    haveStandbysNoCode: async () => true,
+    successors: async () => found,
+    note: () => undefined,
+  });
+  renewal.changed("server.js");
+  await until(() => renewed.length > 0);
+  expect(renewed).toEqual([first]);
+  for (const one of hosts) Object.assign(one, { pid: null });
+});
