@@ -26,7 +26,7 @@ test("a file that lacks only an added pool counts as the same configuration, and
   expect(out).toContain("later");
   expect(out).not.toContain("another configuration");
   await until(async () => (await run("jobs", "--pool", "later")).code === 0, { everyMs: 200 });
-  const [, entry] = /add to pools in the file of each machine: (\{.*\})/.exec((await run("doctor")).out) ?? [];
+  const [, entry] = /add to pools in the file of each machine, .*?: (\{.*\})/.exec((await run("doctor")).out) ?? [];
   const mended = join(nodes.folder, "mended.yaml");
   writeFileSync(mended, `${readFileSync(unwritten, "utf8")}pools: [{ id: main }, ${entry}]\n`);
   const after = await hotspare(["doctor", "--config", mended], { clock: systemClock });
@@ -121,7 +121,9 @@ test("status and doctor report a dead proxy that has joined although the file la
   const { code, out } = await run(nodes.config, "doctor");
   expect([code, out]).toEqual([
     69,
-    expect.stringContaining('add to proxies in the file of each machine: {"id":"proxy-2"'),
+    expect.stringContaining(
+      'add to proxies in the file of each machine, each entry on a line of its own after "- ": {"id":"proxy-2"',
+    ),
   ]);
   expect(readFileSync(nodes.config, "utf8")).not.toContain("proxy-2");
 });

@@ -93,7 +93,7 @@ const unwrittenLists = ({ config, unwritten }: DoctorFacts): readonly FindingLin
       : warning(
           SUBJECT,
           `${config.file} lacks ${list} that a command has added, so their settings would be lost with the vault`,
-          `add to ${list} in the file of each machine: ${entries.map((entry) => JSON.stringify(entry)).join(", ")}`,
+          `add to ${list} in the file of each machine, each entry on a line of its own after "- ": ${entries.map((entry) => JSON.stringify(entry)).join(", ")}`,
         ),
   );
 
