@@ -189,11 +189,13 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       const why = typeof reason === "string" && reason !== "" ? ` (${causeText(text(reason), "the primary")})` : "";
       const sentence = news(`${text(node)} is ${text(to)} in pool ${text(pool)}${why}`);
       if (to === "offline") return { ...sentence, isOffline: true };
-      return to === "standby" ? { ...sentence, follows: text(pool) } : sentence;
+      if (to === "standby") return { ...sentence, follows: text(pool) };
+      return to === "fenced" || to === "taking-over" ? { ...sentence, isOfHandover: true } : sentence;
     },
     "newest fence": ({ pool, epoch, owner, slot }) => ({
       ...news(`the newest fence of pool ${text(pool)} is ${text(owner)}'s, epoch ${text(epoch)}, slot ${text(slot)}`),
       epoch: { of: `fence ${text(pool)}`, number: Number(epoch) },
+      isOfHandover: true,
     }),
     "the program answers": ({ node, pool, ms }) => ({
       ...news(`the server of pool ${text(pool)} answers at ${text(node)}, ${text(ms)} ms after its start`),

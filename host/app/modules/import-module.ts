@@ -48,7 +48,7 @@ export function explainImport(error: unknown): unknown {
   if (error instanceof Error && MISSING_ATTRIBUTE.test(error.message)) error.message += attributeAdvice(error.message);
   const meant = meantFile(error);
   if (meant !== null && error instanceof Error)
-    error.message += `. An import needs the whole name of its file: ${meant}`;
+    error.message += `${/[.?]$/.test(error.message) ? "" : "."} An import needs the whole name of its file: ${meant}`;
   if (error instanceof Error && isDenied(error.message)) error.message += DENIED;
   if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
   if (error instanceof SyntaxError && MISSING_NAME.test(error.message)) error.message += AS_TYPE;
