@@ -30,6 +30,8 @@ const Welcome = Type.Object({
   configuration: Type.Unknown(),
   /** Its disk has forgotten votes, so it does not vote for now. */
   isBehind: Type.Optional(Type.Boolean()),
+  /** It has found its files damaged, has put them aside, and has begun anew. */
+  wasDamaged: Type.Optional(Type.Boolean()),
   /** The version of Hotspare. */
   program: Type.Optional(Type.String({ maxLength: 64 })),
 });
@@ -38,7 +40,10 @@ const Rejection = Type.Object({ rejected: Type.String({ maxLength: 1024 }) });
 export type Greeting = Static<typeof Greeting>;
 
 /** What a member says of itself. */
-export interface Welcome extends Pick<Static<typeof Welcome>, "key" | "nonce" | "disk" | "isBehind" | "program"> {
+export interface Welcome extends Pick<
+  Static<typeof Welcome>,
+  "key" | "nonce" | "disk" | "isBehind" | "wasDamaged" | "program"
+> {
   /** `null`: its disk is new, and does not vote. */
   readonly configuration: Configuration | null;
 }

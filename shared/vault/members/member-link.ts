@@ -17,7 +17,7 @@ import { readConfiguration, type Answer, type Asked, type MemberCall } from "./m
 export interface MemberAccess {
   readonly member: NodeId;
   /** `null`: there is no connection. The configuration is the member's present one. */
-  readonly welcome: Pick<Welcome, "disk" | "configuration" | "isBehind" | "program"> | null;
+  readonly welcome: Pick<Welcome, "disk" | "configuration" | "isBehind" | "wasDamaged" | "program"> | null;
   /** Why there is no connection. */
   readonly problem: string | null;
   /** Resolves when the first attempt to connect has ended. */

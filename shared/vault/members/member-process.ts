@@ -49,7 +49,8 @@ export async function startMember(options: MemberProcessOptions): Promise<Runnin
     );
     options.die(error);
   };
-  const server = new MemberServer({ ...options, cluster: place.cluster, program: programVersion(), member, die });
+  const own = { program: programVersion(), wasDamaged: existsSync(`${options.folder}.damaged-1`) };
+  const server = new MemberServer({ ...options, ...own, cluster: place.cluster, member, die });
   member.isUnchecked = member.configuration !== null;
   const address = await sockets.listen(server, listen, "the vault's member");
   const links = connectMembers(place, { clock, random });

@@ -17,6 +17,8 @@ export interface MemberServerOptions {
   readonly cluster: string;
   /** The version of Hotspare. */
   readonly program: string;
+  /** Whether a folder with its damaged files lies beside its own. */
+  readonly wasDamaged?: boolean;
   readonly member: Member;
   readonly keys: KeyRing;
   readonly clock: Clock;
@@ -111,7 +113,8 @@ export class MemberServer extends Server implements BoundServer {
     const { asking, answering } = sessionKeys(key, [verdict.greeting.nonce, nonce]);
     channel.signWith(answering);
     const { disk, configuration, isBehind } = member;
-    channel.send({ key: key.id, nonce, disk, configuration, isBehind, program } satisfies Welcome);
+    const { wasDamaged = false } = this.#options;
+    channel.send({ key: key.id, nonce, disk, configuration, isBehind, wasDamaged, program } satisfies Welcome);
     channel.verifyWith(asking);
     return true;
   }

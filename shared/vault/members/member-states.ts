@@ -19,6 +19,8 @@ export interface MemberState {
   readonly freeBytes: number | null;
   /** So many more files fit on its disk. Absent: there are enough, or it is unknown. */
   readonly fewInodes?: number;
+  /** It is `new`, because it has found its files damaged. */
+  readonly wasDamaged?: true;
   /** Its version of Hotspare. Absent: it is silent. */
   readonly program?: string;
 }
@@ -44,7 +46,8 @@ export function memberStates(
       const { program } = welcome;
       const { freeBytes = null, freeInodes = Number.POSITIVE_INFINITY } = spaces.get(id) ?? {};
       const inodes = freeInodes < MIN_FREE.freeInodes && { fewInodes: freeInodes };
-      return { id, state, problem: null, freeBytes, ...inodes, ...(program && { program }) } as const;
+      const damage = state === "new" && welcome.wasDamaged === true && ({ wasDamaged: true } as const);
+      return { id, state, problem: null, freeBytes, ...inodes, ...damage, ...(program && { program }) } as const;
     })
     .toSorted((one, other) => (one.id < other.id ? -1 : 1));
 }
@@ -74,6 +77,7 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     members.flatMap((member) => (member.state === state ? [member.id] : []));
   const [votes, fresh, replaced, behind] = [named("votes"), named("new"), named("replaced"), named("behind")];
   const silent = members.filter(({ state }) => state === "silent");
+  const damaged = members.flatMap(({ id, wasDamaged }) => (wasDamaged ? [id] : []));
   const full = fullMembers(members);
   const count = `${votes.length} of ${MEMBERS} members of the vault vote`;
   if (votes.length - full.length === MEMBERS)
@@ -81,12 +85,16 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
   if (fresh.length === MEMBERS) return { isBad: true, text: `${count}: all have empty disks`, mend: ALL_EMPTY };
   const reasons = [
     ...(silent.length === 0 ? [] : [`no answer from ${silent.map((one) => `${one.id} (${one.problem})`).join(", ")}`]),
-    ...fresh.map((id) => `${id} has a new, empty disk`),
+    ...fresh.map((id) =>
+      damaged.includes(id)
+        ? `${id} has found its files damaged, and has put them aside`
+        : `${id} has a new, empty disk`,
+    ),
     ...replaced.map((id) => `${id} still has a disk that was replaced`),
     ...behind.map((id) => `the disk of ${id} was put back to an earlier state, as from a snapshot`),
     ...members.filter(({ id }) => full.includes(id)).map(fullText),
   ];
-  const troubled = { silent, fresh, replaced, full, isLost: votes.length < MAJORITY };
+  const troubled = { silent, fresh, damaged, replaced, full, isLost: votes.length < MAJORITY };
   return {
     isBad: true,
     text: `${count}: ${reasons.join("; ")}. ${consequence(votes.length, full.length)}`,
@@ -188,6 +196,8 @@ function consequence(votes: number, full: number): string {
 interface Troubled {
   readonly silent: readonly MemberState[];
   readonly fresh: readonly string[];
+  /** Of the fresh ones. */
+  readonly damaged: readonly string[];
   readonly replaced: readonly string[];
   readonly full: readonly string[];
   /** No majority votes. */
@@ -196,7 +206,7 @@ interface Troubled {
 
 const AFTER_MOUNT = "the member then ends, so start it again unless a supervisor does";
 
-function mendOf({ silent, fresh, replaced, full, isLost }: Troubled, here: string): string {
+function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, here: string): string {
   if (full.length > 0 && !isLost) return `free some space on the disk of ${full.join(" and ")}`;
   if (silent.length > 0) {
     const start = silent.map(startOf).join(" and ");
@@ -218,6 +228,8 @@ function mendOf({ silent, fresh, replaced, full, isLost }: Troubled, here: strin
   if (isLost)
     return `mount the disk with which ${[...fresh, ...replaced].join(" or ")} voted last, or bring it back: ${AFTER_MOUNT}. Only if both are lost for ever, see docs/vault.md, "When two disks are lost"`;
   const [id] = fresh;
+  if (id !== undefined && damaged.includes(id))
+    return `check the disk of ${id}, and exchange it if it fails. Then run hotspare vault replace ${id}, and afterwards delete the folders *.damaged-* beside its own`;
   return id === undefined
     ? `stop hotspare member --id ${replaced[0]}, empty its folder, start it again, and run hotspare vault replace ${replaced[0]}`
     : `if the old disk of ${id} is only not mounted, mount it: ${AFTER_MOUNT}. If it is lost, run hotspare vault replace ${id}`;

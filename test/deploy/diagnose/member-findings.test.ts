@@ -36,6 +36,15 @@ it("status names the command that gives a new disk a vote", () => {
   );
 });
 
+it("status does not call the disk of a member new or unmounted if the member has found it damaged", () => {
+  const { status, config } = facts();
+  const members = [{ ...member("host-a", "new"), wasDamaged: true as const }, member("host-b"), member("proxy-3")];
+  const text = statusText(status, { members, config, colours: false, own: new Set(), unconfigured: [] });
+  expect(text).toMatch(
+    /host-a has found its files damaged, .*To do: check the disk of host-a, .* vault replace host-a/,
+  );
+});
+
 describe("the doctor, about the members of the vault", () => {
   it("suspects the network of this machine first if no way leads to the others", () => {
     const far = { problem: "connect EHOSTUNREACH 10.0.0.2:7300" };

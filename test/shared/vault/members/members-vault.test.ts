@@ -9,8 +9,10 @@ import type { Configuration } from "../../../../shared/vault/members/member-call
 import { FAST } from "../../../../shared/vault/members/register.ts";
 import { formVault } from "../../../../shared/vault/members/form-vault.ts";
 import { memberStates } from "../../../../shared/vault/members/member-states.ts";
+import { connectMembers } from "../../../../shared/vault/members/open-members.ts";
 import { replaceMember } from "../../../../shared/vault/members/replace-member.ts";
 import type { PutResult } from "../../../../shared/vault/vault.ts";
+import { systemRandom } from "../../../../shared/random.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
 import { watchSecret } from "../../../../shared/live-config/secret-reloader.ts";
 import { textInUse } from "../../../../shared/tls/text-in-use.ts";
@@ -240,6 +242,20 @@ describe("a vault on the disks of three members", () => {
     await members.begin(third);
     await until(() => members.warnings.some((text) => text.startsWith("this disk had damaged a value")));
     expect(readFileSync(file).equals(whole)).toBe(true);
+  });
+
+  test("a member that finds its votes damaged says so to those who connect", async () => {
+    const members = await start();
+    const third = members.ids[2]!;
+    const writer = members.open();
+    for (const at of [0, 1, 2]) await writer.put(record(at), Buffer.from("a record"));
+    await members.stop(third);
+    const log = join(members.folder, third, "votes", "0000000000000001");
+    writeFileSync(log, readFileSync(log).fill(1, 0, 16));
+    await members.begin(third);
+    const links = connectMembers(members.place, { clock: systemClock, random: systemRandom });
+    onTestFinished(() => links.forEach((link) => link.close()));
+    await until(() => memberStates(links).some(({ id, wasDamaged }) => id === third && wasDamaged));
   });
 
   describe("one disk has damaged a value that the second member never had", () => {
