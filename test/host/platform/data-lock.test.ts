@@ -28,6 +28,13 @@ describe("a host that locks its data folder", () => {
     lockDataFolder(data)();
   });
 
+  it("starts with a damaged lock file, which then keeps a second owner out", () => {
+    writeFileSync(join(folder, "lock.db"), Buffer.alloc(4096, "damage"));
+    const unlock = lockDataFolder(folder);
+    expect(() => lockDataFolder(folder)).toThrow(expect.objectContaining({ code: "HS_DATA_LOCKED" }));
+    unlock();
+  });
+
   it("lets only its own user into the folder", () => {
     const data = join(folder, "data");
     lockDataFolder(data)();
