@@ -1,6 +1,6 @@
 /** Hosts that some proxies reach and others do not. Each proxy alone would call them well, or dead. Pure. */
 import { passingError, trouble, warning } from "./finding-line.ts";
-import { bad, namesOf, step, warn, type Finding } from "./finding.ts";
+import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import type { JudgedView } from "./judged-view.ts";
 import { STILL_WORKS } from "../pool-trouble.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
@@ -48,12 +48,26 @@ export function unheardPrimaries({ pools }: JudgedView): readonly Finding[] {
   if (first === undefined) return [];
   const cure =
     "repair the network between this machine and the others, and restart nothing. hotspare status on the machine of that host shows whether it serves";
-  const lines = unheard.map(({ id, trouble: why }) =>
-    passingError("pools", `pool ${id} is not served here: ${why}`, cure, { follows: [[trouble.network]] }),
-  );
+  const lines = unheard.map((pool) => {
+    const text = `pool ${pool.id} is not served here: ${pool.trouble}`;
+    const { order, command } = wayOut(pool)[0] ?? {};
+    const mend = order === undefined ? cure : `${cure}. ${order.slice(0, -1)}: ${command}`;
+    return passingError("pools", text, mend, { follows: [[trouble.network]] });
+  });
   const repair = step("Repair the network between this machine and the others.", "Restart nothing.", "hotspare doctor");
   const detail = `${first.trouble}. Requests that arrive here wait for a while, then they fail with 503.`;
-  return [{ ...bad(`This machine is cut off from the primary of ${namesOf(unheard)}.`, detail, repair), lines }];
+  return [
+    {
+      ...bad(`This machine is cut off from the primary of ${namesOf(unheard)}.`, detail, repair, ...wayOut(first)),
+      lines,
+    },
+  ];
+}
+
+/** The machine of the primary may be the one without a network, and still reach the vault. Only a person can tell. */
+function wayOut({ id, standbys: [standby] }: PoolStatus): readonly Step[] {
+  const order = "Only if clients reach this machine and not that one, replace the primary.";
+  return standby === undefined ? [] : [step(order, "", `hotspare failover --pool ${id} --to ${standby.host}`)];
 }
 
 /** A network may take long to repair, and proxies move no pool whose primary most of them reach. */

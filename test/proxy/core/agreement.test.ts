@@ -339,6 +339,9 @@ describe("the last proxy of three", () => {
     const shown = () => findings(statusOf(world, world.nowMs, COUNCIL));
     expect(shown()[0]?.headline).toBe("This machine is cut off from the primary of main.");
     expect(JSON.stringify(shown())).not.toMatch(/systemctl|No host serves/);
+    expect(shown()[0]?.lines?.[0]?.mend).toMatch(
+      /Only if clients reach .*: hotspare failover --pool main --to host-b$/,
+    );
     // That standby has fallen silent, too.
     world.after(SETTINGS.voteFreshMs);
     expect(shown()[0]?.headline).toBe("No host serves.");
