@@ -52,7 +52,7 @@ function findMisuse(
   });
   const imported = importedNames(place, part.text).filter(({ name }) => definitions(name) === 0);
   for (const { name, isAsync } of [...own, ...imported]) {
-    const at = misusedAt(name, part.text);
+    const at = misusedAt(name, part.text) ?? keptInRequestAt(name, part.text, code);
     if (at === null || !isAsync()) continue;
     const line = sourceAt(place)
       .slice(0, part.at + at)
@@ -68,11 +68,19 @@ function findMisuse(
 /** Returns the position of a call whose promise the code tests, or asks for a field. */
 function misusedAt(name: string, code: string): number | null {
   const direct = String.raw`\bif ?\(!?${name}\(|\bconst \{[^{}]*\}\s*=\s*${name}\(|(?<![\w.])${name}${ARGUMENTS}${FIELD}`;
-  const kept = code.matchAll(new RegExp(String.raw`\bconst (\w+)(?::[^=]+)?\s*=\s*${name}\(`, "g"));
+  const kept = code.matchAll(new RegExp(String.raw`\b(?:const|let) (\w+)(?::[^=]+)?\s*=\s*${name}\(`, "g"));
   const found =
     new RegExp(direct).exec(code) ??
     [...kept].find((call) => isMisused(call[1] ?? "", code.slice(call.index + call[0].length)));
   return found?.index ?? null;
+}
+
+/** As in `request.user = login(request)`. Routes use such a field, so only an `await` of it in the file shows that a promise is meant. */
+function keptInRequestAt(name: string, code: string, file: string): number | null {
+  const calls = code.matchAll(new RegExp(String.raw`\b(?:req|request)\.(\w+)\s*=\s*${name}${ARGUMENTS}(?!\s*\.)`, "g"));
+  const isAwaited = (field = ""): boolean =>
+    new RegExp(String.raw`\bawait \w+\.${field}\b(?!\??\.)|\.${field}\??\.then\(`).test(file);
+  return [...calls].find(([, field]) => !isAwaited(field))?.index ?? null;
 }
 
 /** Only the first use counts, because a later one may be of another variable with that name. */
