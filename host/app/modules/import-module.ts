@@ -22,7 +22,8 @@ const BESIDE = ". Put the application below the folder in which Hotspare is inst
 const DENIED = ". The user of the host may not enter a folder on that path: correct its owner or mode";
 const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$/;
 const AS_TYPE = ". If that is a type, write `type` before its name in the import";
-const MISSING_MODULE = /^Cannot find (?:module|package) '(.+)' imported from (\/.+\.[cm]?[jt]s)$/;
+const MISSING_MODULE =
+  /^(?:Cannot find (?:module|package)|Directory import) '(.+)' (?:is not [\w ]+ )?imported from (\/.+\.[cm]?[jt]s)$/m;
 const MISSING_ATTRIBUTE = /^Module "(.+)" needs an import attribute of "type: json"$/;
 const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 50;
@@ -44,7 +45,9 @@ export async function importModule(url: string): Promise<Readonly<Record<string,
 
 /** Adds what Node.js leaves out. Also for modules that an application imports later, as a loader of routes does. */
 export function explainImport(error: unknown): unknown {
-  if (error instanceof Error && MISSING_MODULE.test(error.message)) error.message += lineOfImport(error.message);
+  // Node.js may add a guess on a second line.
+  if (error instanceof Error && MISSING_MODULE.test(error.message))
+    error.message = error.message.replace(MISSING_MODULE, (said) => `${said}${lineOfImport(said)}`);
   if (error instanceof Error && MISSING_ATTRIBUTE.test(error.message)) error.message += attributeAdvice(error.message);
   const meant = meantFile(error);
   if (meant !== null && error instanceof Error)

@@ -60,9 +60,9 @@ describe("loading an application", () => {
       file(`app${at}.ts`, `import { a } from "${name}"; export default () => a;`),
     );
     expect(await loadInNode(apps)).toEqual([
-      expect.stringContaining("whole name of its file: util.ts"),
-      expect.stringContaining("whole name of its file: util.ts"),
-      expect.stringContaining("whole name of its file: lib/index.js"),
+      expect.stringMatching(/app0\.ts:1.*whole name of its file: util\.ts/s),
+      expect.stringMatching(/app1\.ts:1.*whole name of its file: util\.ts/s),
+      expect.stringMatching(/app2\.ts:1.*whole name of its file: lib\/index\.js/s),
       expect.stringMatching(/app3\.ts:1(?!.*whole name)/),
     ]);
   });
