@@ -85,10 +85,15 @@ function textOf(bytes: Buffer): string {
   return decodeUtf8(bytes);
 }
 
+/** Returns why the file cannot be used. People often type a command as themselves. */
+export function reasonWithUser(error: unknown): string {
+  const isDenied = (error as NodeJS.ErrnoException).code === "EACCES";
+  return `${reasonOf(error)}${isDenied ? ". Run this as the user of the nodes, for example with sudo -u hotspare" : ""}`;
+}
+
 function unreadable(file: string, error: unknown): HotspareError {
   const { code } = error as NodeJS.ErrnoException;
-  const denied = code === "EACCES" ? ". Run this as the user of the nodes, for example with sudo -u hotspare" : "";
-  const reason = code === "ENOENT" ? `the file does not exist. ${cureOfAbsent(file)}` : `${reasonOf(error)}${denied}`;
+  const reason = code === "ENOENT" ? `the file does not exist. ${cureOfAbsent(file)}` : reasonWithUser(error);
   return new HotspareError("HS_CONFIG_UNREADABLE", { file, reason }, { cause: error });
 }
 

@@ -4,6 +4,7 @@
  */
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { reasonWithUser } from "../config/load-config.ts";
 import { HotspareError, reasonOf } from "../errors.ts";
 
 /** Others take a lock whose owner has been silent for this long. */
@@ -54,7 +55,7 @@ function refuseUnwritable(file: string, { unwritable }: LockCodes): void {
   try {
     accessSync(dirname(file), constants.W_OK);
   } catch (error) {
-    throw new HotspareError(unwritable, { file, reason: reasonOf(error) }, { cause: error });
+    throw new HotspareError(unwritable, { file, reason: reasonWithUser(error) }, { cause: error });
   }
 }
 

@@ -4,9 +4,9 @@
  */
 import { readFileSync, realpathSync } from "node:fs";
 import { isAlias, parseDocument, type Document } from "yaml";
-import { HotspareError, isHotspareError, reasonOf } from "../errors.ts";
+import { HotspareError, isHotspareError } from "../errors.ts";
 import { replaceFile } from "./durable-file.ts";
-import { parseConfigText } from "../config/load-config.ts";
+import { parseConfigText, reasonWithUser } from "../config/load-config.ts";
 import { lockConfig, type ConfigLock } from "./lock-config.ts";
 import type { Env } from "../config/env-substitution.ts";
 
@@ -28,7 +28,7 @@ export function editConfig(file: string, env: Env, held: ConfigLock, edit: (docu
     });
   } catch (error) {
     if (isHotspareError(error)) throw error;
-    throw new HotspareError("HS_CONFIG_UNWRITABLE", { file, reason: reasonOf(error) }, { cause: error });
+    throw new HotspareError("HS_CONFIG_UNWRITABLE", { file, reason: reasonWithUser(error) }, { cause: error });
   }
 }
 

@@ -66,6 +66,19 @@ describe("an edit of the configuration", () => {
     expect(stderr).toContain("it belongs to user 850 and group 850, and only root can keep that. Give it to");
   });
 
+  it.skipIf(process.getuid?.() !== 0).each(["config set rejoin manual", "status"])(
+    "%s names the user to become if it may not read the file",
+    (words) => {
+      const file = configFile(EXAMPLE);
+      chownSync(file, 850, 850);
+      const command = [process.execPath, MAIN, ...words.split(" "), "--config", file];
+      const { stderr } = spawnSync("setpriv", ["--bounding-set", "-dac_override,-dac_read_search", ...command], {
+        encoding: "utf8",
+      });
+      expect(stderr).toContain("for example with sudo -u hotspare");
+    },
+  );
+
   it("keeps comments, order and everything else", () => {
     const file = configFile(
       `# on top\n${EXAMPLE.replace("./vault }", "./vault } # the share").replace("hosts:", "# here\nhosts:")}`,
