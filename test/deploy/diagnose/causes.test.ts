@@ -1,6 +1,7 @@
 /** One cause, one finding: what several checks find of the same trouble stands below the cause, with its cure. */
 import { describe, expect, test } from "vitest";
 import { Replicas, thrownBy } from "../../host/store/replicas.ts";
+import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
 import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
@@ -196,6 +197,20 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     { hosts: [primary, { ...standby, report: report({}, { unfit: "the host stops" }) }] },
     /^pool main: host-b cannot take over: the host stops$/,
     /^wait until it has ended/,
+  ],
+  [
+    "the standby of a new cluster still asks the others for data",
+    {
+      hosts: [
+        primary,
+        {
+          ...standby,
+          report: report({}, { unfit: `${NO_DATA_YET}. This host waits until host-a can say whether it has data` }),
+        },
+      ],
+    },
+    /^pool main: host-b cannot take over: the pool has no data yet/,
+    /^wait some seconds/,
   ],
   [
     "a new schema entry fails on the standby",

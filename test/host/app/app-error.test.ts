@@ -222,8 +222,8 @@ it("an application with a wrong route schema does not load, also if it catches t
   await expect(loading.then(() => "loaded")).rejects.toMatchObject({ code: "HS_APP_INVALID" });
 });
 
-async function serving(register: App): Promise<AppServer> {
-  const app = { name: "test", register, schema: [] };
+async function serving(register: App, name = "test"): Promise<AppServer> {
+  const app = { name, register, schema: [] };
   const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
   onTestFinished(() => own.close());
   return own;
@@ -281,6 +281,13 @@ it("the primary's log names a cache that has kept the refusal of a standby", asy
   expect(lines).toEqual([]);
   await own.fastify.inject("/");
   expect(JSON.stringify(lines)).toContain("has kept a call that failed");
+});
+
+it("the primary's log blames no cache if the application is one of Hotspare", async () => {
+  const kept = new HotspareError("HS_NOT_PRIMARY", { pool: "main" });
+  const own = await serving(async (app) => void app.get("/", () => Promise.reject(kept)), "spaces");
+  for (const url of ["/", "/"]) await own.fastify.inject(url);
+  expect(lines).toEqual([]);
 });
 
 it("the host's log has the whole path of a request that mounted middleware has shortened", async () => {
