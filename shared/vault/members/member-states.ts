@@ -77,7 +77,7 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     members.flatMap((member) => (member.state === state ? [member.id] : []));
   const [votes, fresh, replaced, behind] = [named("votes"), named("new"), named("replaced"), named("behind")];
   const silent = members.filter(({ state }) => state === "silent");
-  const damaged = members.flatMap(({ id, wasDamaged }) => (wasDamaged ? [id] : []));
+  const damaged = members.flatMap(({ id, wasDamaged }): string[] => (wasDamaged ? [id] : []));
   const full = fullMembers(members);
   const count = `${votes.length} of ${MEMBERS} members of the vault vote`;
   if (votes.length - full.length === MEMBERS)
