@@ -6,12 +6,14 @@ import { aroundCall, behindCall, startOfFunction } from "./source-text.ts";
 
 const DECLARED = /\b(?:const|let) (\w+)(?::[^=]+)?\s*=((?:(?!\b(?:const|let|if|for|await)\b)[^;])*)/g;
 const RANDOM = /\b(?:random(?:UUID|Bytes|Int)?|nanoid|ulid|uuid(?:v?\d)?)\(/;
+/** No client sees that. */
+const LOGGED = /\b(?:console|log|logger)\.\w+\((?:[^()]|\([^()]*\))*\)/g;
 
 /** Returns why the response may be wrong; `null`: it may not. @param place of a call of the pool with a request. */
 export function freshValueAt(place: string): string | null {
   const [before, , call] = aroundCall(place);
   if (!call.startsWith("write") || !RANDOM.test(before)) return null;
-  const [rest, source] = behindCall(place);
+  const [rest = "", source = ""] = behindCall(place).map((code) => code.replaceAll(LOGGED, ""));
   if (/\breplayed\b/.test(rest)) return null;
   const written = call.slice(call.indexOf(","));
   const found = [...startOfFunction(place).matchAll(DECLARED)].find(([, name = "", made = ""]) => {

@@ -72,7 +72,11 @@ export function missedInRead(place: string, result: unknown, source = ""): Misse
     return { place, reason: "the function of pool.read returns a method of its statement. Call it, as in all()" };
   if (Object.hasOwn(Object(result) as object, "lastInsertRowid") && source.includes(".run("))
     return { place, reason: "run() returns no rows. Call all() or get()" };
-  if (!takenAt(place).fields.includes("value") || "value" in (Object(result) as object)) return null;
+  const isMissed = (field: string): boolean =>
+    takenAt(place).fields.includes(field) && !(field in (Object(result) as object));
+  if (Array.isArray(result) && isMissed("rows"))
+    return { place, reason: "pool.read returns the rows themselves. Write const rows = await pool.read(…)" };
+  if (!isMissed("value")) return null;
   return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
 }
 

@@ -33,6 +33,7 @@ it.each([
 
 it.each([
   ["answers from the value", ID, "return { id: value.id };", ""],
+  ["only logs the id", ID, 'console.log("made", id); request.log.info(`made ${id}`); return value;', ""],
   ["answers with nothing", ID, "", ""],
   ["looks whether the write was repeated", ID, "return replayed ? value : id;", ""],
   ["takes the id from the client", "const id = request.body.id; const salt = randomBytes(8);", "return id;", ""],

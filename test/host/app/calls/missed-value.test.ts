@@ -38,6 +38,13 @@ it.each([
   ],
 ])("the host names no line that uses %s", (_, lines) => expect(namedLine(...lines)).toBeNull());
 
+it("the host names a route that takes `rows` from the rows, as with other drivers, and none whose read returns that field", () => {
+  const file = join(folder, "rows.js");
+  writeFileSync(file, "const { rows } = await pool.read(request, all);");
+  expect(missedInRead(`${file}:1:29`, [{ id: 1 }])?.reason).toContain("Write const rows =");
+  expect(missedInRead(`${file}:1:29`, { rows: [] })).toBeNull();
+});
+
 it("a route may take a column named value from the first row of a read", () => {
   const file = join(folder, "first-row.js");
   writeFileSync(file, "const [{ value }] = await pool.read(request, all);");
