@@ -2,7 +2,7 @@
 import type { PoolReport } from "../../shared/wire/reports.ts";
 
 export const SAME_CODE_CURE =
-  "choose one version, put it on the standbys, and restart them. Restart the last host with another version only when hotspare switchover has shown that the chosen one serves; see docs/upgrade.md, Your application";
+  "choose one version, put it on the standbys, and restart them. Leave the last host with another version, and its files, as they are until hotspare switchover has shown that the chosen one serves; see docs/upgrade.md, Your application";
 
 /** More names would hide the hosts. */
 const MAX_NAMES = 3;
@@ -36,12 +36,13 @@ export function differingCode(reported: readonly (CodeReport & { readonly host: 
     ...sentences(differing, (names, shares) => `the hosts run different code for ${names}: ${shares}`),
     ...sentences(
       outdated,
-      (names, hosts) => `the code for ${names} has changed on the disk since the start of ${hosts}: ${ONLY_WORKERS}`,
+      (names, hosts) => `the code for ${names} has changed on the disk since the start of ${hosts}: ${LOADS_NEW}`,
     ),
   ];
 }
 
-const ONLY_WORKERS = "the application stays the old one until a restart, but a worker that starts loads the new files";
+const LOADS_NEW =
+  "a worker that starts loads the new files beside the old application, and so does a pool whose thread has crashed";
 
 const hostsOf = (entries: readonly { readonly host: string }[]): string => entries.map(({ host }) => host).join(", ");
 
