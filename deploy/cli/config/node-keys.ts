@@ -4,7 +4,7 @@
  */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { isOfSecret } from "../../../shared/live-config/config-status.ts";
-import { clusterStatus, type StatusQuery, type ProxyAnswer } from "../cluster/cluster-status.ts";
+import { clusterStatus, NO_GOSSIP, type StatusQuery, type ProxyAnswer } from "../cluster/cluster-status.ts";
 import type { HostStatus } from "../../../proxy/status/status-view.ts";
 import type { NodeKeys } from "./rotation-step.ts";
 
@@ -25,9 +25,10 @@ function hostKeys({ id: node, health, keys, reason, configProblem }: HostStatus)
   return keys ? reported(node, keys, configProblem) : { node, keys: null, reason: reason ?? SILENT, answers: true };
 }
 
-function proxyKeys({ id: node, health, keys, reason, configProblem }: ProxyAnswer): NodeKeys {
+function proxyKeys({ id: node, health, keys, reason, configProblem, version }: ProxyAnswer): NodeKeys {
   if (keys !== null) return reported(node, keys, configProblem);
-  return health === "up" ? { node, keys: null, reason: SILENT, answers: true } : absent(node, health, reason);
+  const silent = version === null ? "has not reported its keys yet: try again in some seconds" : SILENT;
+  return health === "up" ? { node, keys: null, reason: silent, answers: true } : absent(node, health, reason);
 }
 
 const reported = (node: string, keys: readonly string[], problem: string | null = null): NodeKeys => ({
@@ -39,6 +40,14 @@ const reported = (node: string, keys: readonly string[], problem: string | null 
 const absent = (node: string, health: string, why: string | null): NodeKeys => ({
   node,
   keys: null,
-  reason: `is ${health}${why === null ? "" : ` (${why})`}: start it, or leave it out with --without ${node}`,
+  reason: `${stateOf(health, why)}, or leave it out with --without ${node}`,
   answers: false,
 });
+
+/** A node that rejects messages runs, so a start would not help. */
+function stateOf(health: string, why: string | null): string {
+  const because = why === null ? "" : ` (${why})`;
+  return why === "rejected" || why?.startsWith(NO_GOSSIP) === true
+    ? `runs, but rejects messages${because}: give it the secret and certificates of the others`
+    : `is ${health}${because}: start it`;
+}

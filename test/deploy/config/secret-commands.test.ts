@@ -22,7 +22,7 @@ afterEach(async () => {
 });
 
 /** Starts a proxy that sees one host; both accept `keys`. */
-async function proxy(keys: readonly string[] | undefined): Promise<number> {
+async function proxy(keys: readonly string[] | undefined, ofHost: object = {}): Promise<number> {
   const host = { id: "host-a", role: "primary", health: "up", reason: null, alarms: [] };
   const unknown = { clockOffsetMs: null, version: null, configHash: null };
   const told = keys === undefined ? {} : { keys };
@@ -30,7 +30,7 @@ async function proxy(keys: readonly string[] | undefined): Promise<number> {
     cluster: "demo",
     self: "proxy-1",
     pools: [],
-    hosts: [{ ...host, ...unknown, ...told }],
+    hosts: [{ ...host, ...unknown, ...told, ...ofHost }],
     proxies: [{ id: "proxy-1", ...told }],
   };
   const server = createServer((_, response) => response.end(JSON.stringify(body)));
@@ -57,6 +57,12 @@ hosts: [{ id: host-a, listen: "127.0.0.1:61001", control: "127.0.0.1:61002", dat
 const keyFile = (): string => readFileSync(join(folder, `${files}.key`), "utf8");
 
 describe("secret show", () => {
+  it("does not advise to start a host that runs with another secret", async () => {
+    const config = clusterAt(await proxy([ID], { health: "down", reason: "rejected" }));
+    const { out, err } = await hotspare(["secret", "show", "--config", config]);
+    expect(`${out}${err}`).toContain("host-a runs, but rejects messages (rejected): give it the secret");
+  });
+
   it("names keys by their ids, with who accepts them, and shows no key", async () => {
     const config = clusterAt(await proxy([ID]));
     const { code, out } = await hotspare(["secret", "show", "--config", config]);

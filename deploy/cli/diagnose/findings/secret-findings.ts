@@ -50,7 +50,7 @@ function differing(facts: DoctorFacts, others: string): FindingLine {
   const holder = secretHolder(facts);
   const text = `this machine has another secret than ${others}`;
   if (holder === "unknown") {
-    const mend = `find out which is right before you replace one: hotspare secret show lists the keys of each node`;
+    const mend = `find out which is right before you replace one: run hotspare secret show on each machine, and compare the keys in its first column`;
     return lastingError(SUBJECT, text, mend);
   }
   if (holder === "here") {
