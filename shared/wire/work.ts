@@ -9,6 +9,8 @@ export const Work = Type.Object({
 });
 export type Work = Static<typeof Work>;
 
+export const RUNS_ENTRY = "runs schema entry";
+
 /** The only work that another host may have done already. */
 export const APPLIES_JOURNAL = "applies the journal";
 

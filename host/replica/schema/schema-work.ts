@@ -7,6 +7,7 @@ import { assert, HotspareError, isHotspareError } from "../../../shared/errors.t
 import type { Head } from "../../../shared/formats/journal/head.ts";
 import { operationsOf, type EncodedRecord, type Operation } from "../../../shared/formats/journal/record.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { RUNS_ENTRY } from "../../../shared/wire/work.ts";
 import { mayTakeLong } from "../../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
 import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
@@ -84,7 +85,7 @@ export class SchemaWork {
     const ids = idsIn(operations)
       .join(", ")
       .slice(0, MAX_TEXT / 2);
-    this.#begin(ids === "" ? "removes the parts of an unfinished schema entry" : `runs schema entry ${ids}`);
+    this.#begin(ids === "" ? "removes the parts of an unfinished schema entry" : `${RUNS_ENTRY} ${ids}`);
     return { operations, begin: () => this.#run(ids) };
   }
 

@@ -6,6 +6,7 @@
  * refused connection counts as soon as ever.
  */
 import type { HostReport } from "../../../shared/wire/reports.ts";
+import { RUNS_ENTRY } from "../../../shared/wire/work.ts";
 import type { FailoverSettings } from "./timing.ts";
 
 export interface Patience {
@@ -50,11 +51,13 @@ const LONG_ENTRIES_MS = 1000;
 /**
  * Returns whether a host may begin long schema entries before its next report. Their start keeps its machine busy, and only a
  * host that has reported its work gets the time of a takeover. A host that serves a pool counts only once it takes another one over.
+ * The entries of a new pool have no trial, so they count when they run.
  */
 export const isEntering = ({ pools }: HostReport): boolean =>
   pools.some(
-    ({ role, entriesMs = 0 }) =>
-      entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving)),
+    ({ role, entriesMs = 0, work }) =>
+      work?.what.startsWith(RUNS_ENTRY) === true ||
+      (entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving))),
   );
 
 /** Forgets one mistake for each window in which half of the present time limit would have been enough. */
