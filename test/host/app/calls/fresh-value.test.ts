@@ -9,9 +9,9 @@ let files = 0;
 
 const ID = "const id = randomUUID();";
 
-function isNamed(before: string, after: string, outside = ""): boolean {
+function isNamed(before: string, after: string, outside = "", inside = "return insert(db, id);"): boolean {
   const file = join(folder, `route-${(files += 1)}.js`);
-  const write = "const { value } = await pool.write(request, (db) => {\n return insert(db, id);\n });";
+  const write = `const { value } = await pool.write(request, (db) => {\n ${inside}\n });`;
   const next = "app.get('/:id', ({ params: { id } }) => `${id}`);";
   writeFileSync(
     file,
@@ -42,4 +42,15 @@ it.each([
   ["does not write the random value", "const trace = randomUUID();", "return { trace };", ""],
 ])("the host names no handler that %s", (_, before, after, outside) =>
   expect(isNamed(before, after, outside)).toBe(false),
+);
+
+it.each([
+  ["let found = false;", "found = update(db).changes > 0;", "return found ? 200 : 404;", true],
+  ["let id", "id = insert(db);", "return { id };", true],
+  ["const ids = [];", "for (const row of rows) ids.push(insert(db, row));", "return ids;", true],
+  ["let id;", "id = insert(db); return id;", "return value;", false],
+  ["let id = request.params.id;", "const id = insert(db); return id;", "return { id };", false],
+  ["const id = request.params.id;", "return rows.filter(id => id == 1 || row.id === id);", "return { id };", false],
+])("after %s and a write with %s the host judges `%s` as wrong: %s", (before, inside, after, isWrong) =>
+  expect(isNamed(before, after, "", inside)).toBe(isWrong),
 );
