@@ -31,7 +31,7 @@ export class LoadedCode {
   readonly hash: string;
   readonly #entries: readonly string[];
   /** `null`: the files are on a share, which could hang this thread. */
-  #onDisk: (HashedFiles & { readonly stamp: string }) | null;
+  #onDisk: (HashedFiles & { readonly stamp: string | null }) | null;
   #lookMs = 0;
 
   constructor(entries: readonly string[]) {
@@ -39,7 +39,8 @@ export class LoadedCode {
     const isLocal = entries.every((file) => !isNetwork(fileSystemOf(file)));
     this.hash = hashed.hash;
     this.#entries = entries;
-    this.#onDisk = isLocal ? { ...hashed, stamp: stampOf(hashed.files) } : null;
+    // A file may have changed since it was read, so the first look hashes all again.
+    this.#onDisk = isLocal ? { ...hashed, stamp: null } : null;
   }
 
   /** Whether the disk has other code now. A worker that starts would load that, beside the application of before. */
