@@ -89,12 +89,13 @@ export class ValueFiles {
     return this.#sizeOf(this.#path(value)) !== null;
   }
 
-  /** The same for a value of that size. Parts that its file has lost at the end count as damaged: no checksum shows that. */
+  /** Returns whether the value is here. Parts that its file has lost at the end count as damaged: no checksum shows that. */
   measure(value: string, size: number): boolean {
     const stored = this.#sizeOf(this.#path(value));
     if (stored === null) return false;
-    for (let index = Math.ceil(stored / STORED_BYTES); index * PART_BYTES < size; index += 1)
-      this.#noteDamage({ value, index });
+    const first = Math.ceil(stored / STORED_BYTES);
+    const lost = Array.from({ length: Math.ceil(size / PART_BYTES) - first }, (_, at) => first + at);
+    this.#noteDamage(value, lost);
     return true;
   }
 
@@ -102,7 +103,7 @@ export class ValueFiles {
   read({ value, index }: Part): Buffer | null {
     if (!this.#reaches({ value, index })) return null;
     const found = unlessUnreadable(() => this.#checked({ value, index }));
-    if (found === null) this.#noteDamage({ value, index });
+    if (found === null) this.#noteDamage(value, [index]);
     return found;
   }
 
@@ -117,9 +118,11 @@ export class ValueFiles {
     return this.#io.readdirSync(this.#folder).map((name) => name.replace(UNFINISHED, ""));
   }
 
-  #noteDamage({ value, index }: Part): void {
-    if (!this.#damaged.some((part) => part.value === value && part.index === index))
-      this.#damaged = [...this.#damaged, { value, index }];
+  /** A file may have lost thousands of parts, and the member answers nobody meanwhile. */
+  #noteDamage(value: string, indexes: readonly number[]): void {
+    if (indexes.length === 0) return;
+    const known = new Set(this.#damaged.flatMap((part) => (part.value === value ? [part.index] : [])));
+    this.#damaged = [...this.#damaged, ...indexes.flatMap((index) => (known.has(index) ? [] : [{ value, index }]))];
   }
 
   #checked({ value, index }: Part): Buffer | null {
