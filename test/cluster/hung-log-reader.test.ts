@@ -84,7 +84,7 @@ test("host and proxy go on serving, and report the lost lines when somebody read
   for (const reader of readers.values()) reader.read();
   await nodes.command("maintenance", "on", "--reason", "test");
   for (const [id, reader] of readers) {
-    await until(() => reader.read().includes("lines of the log were lost"));
+    await until(() => /lines of the log were lost.*\n/.test(reader.read()));
     const line = reader
       .read()
       .split("\n")

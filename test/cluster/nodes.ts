@@ -9,7 +9,6 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
-  readFileSync,
   rmSync,
   writeFileSync,
   openSync,
@@ -25,6 +24,7 @@ import type { Links } from "./links.ts";
 import { freePorts } from "./free-ports.ts";
 import { hasProgramBelow, mostResidentKiB, processTree } from "./process-tree.ts";
 import { keepFolder } from "../kept-folder.ts";
+import { readWholeLines } from "../whole-lines.ts";
 
 export interface ClusterShape {
   readonly hosts?: number;
@@ -395,7 +395,7 @@ export class Nodes {
   }
 
   log(id: string): string {
-    return readFileSync(join(this.folder, `${id}.log`), "utf8");
+    return readWholeLines(join(this.folder, `${id}.log`));
   }
 
   /** Ends every process and removes the folder; with `keep` it prints the place of the logs instead. */

@@ -1,5 +1,5 @@
 /** The share is unmounted under a running cluster: its place is an empty folder then. */
-import { mkdirSync, readFileSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { until } from "../until.ts";
@@ -28,7 +28,7 @@ test("the cluster says that the vault is away, reads on, blames nobody, and writ
 
   await until(async () => (await pool())?.state === "vault-unavailable");
   const standby = before?.standbys[0]?.host ?? "";
-  await until(() => readFileSync(join(nodes.folder, `${standby}.log`), "utf8").includes("the vault cannot be listed"));
+  await until(() => nodes.log(standby).includes("the vault cannot be listed"));
   expect((await fetch(space, { headers: { "hotspare-consistency": "local" } })).status).toBe(200);
   const refused = await Promise.all([write(), fetch(space)]);
   expect(refused.map(({ status }) => status)).toEqual([503, 503]);

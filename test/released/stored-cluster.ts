@@ -5,13 +5,14 @@
  */
 import { spawn, type ChildProcess } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { freePorts } from "../cluster/free-ports.ts";
 import type { Status } from "../cluster/nodes.ts";
 import { until } from "../until.ts";
 import { keepFolder } from "../kept-folder.ts";
+import { readWholeLines } from "../whole-lines.ts";
 
 export type StoredNode = "host-a" | "host-b" | "proxy-1" | "standalone";
 
@@ -128,7 +129,7 @@ export class StoredCluster {
   }
 
   log(id: StoredNode): string {
-    return readFileSync(join(this.folder, `${id}.log`), "utf8");
+    return readWholeLines(join(this.folder, `${id}.log`));
   }
 
   /** Ends every process and removes the folder; with `keep` it prints its place instead. */

@@ -3,7 +3,7 @@
  * clients know only the floating address.
  */
 import { spawn, type ChildProcess } from "node:child_process";
-import { closeSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
@@ -12,6 +12,7 @@ import { keepFolder } from "../../kept-folder.ts";
 import { MAIN } from "../../program.ts";
 import { root } from "../../source-code.ts";
 import { until } from "../../until.ts";
+import { readWholeLines } from "../../whole-lines.ts";
 import { AS_HELPER, Lan } from "../lan.ts";
 import type { Status } from "../nodes.ts";
 import type { WriterFigures } from "./writer-main.ts";
@@ -211,7 +212,7 @@ export class AddressCluster {
   }
 
   log(part: Part, machine: string): string {
-    return readFileSync(join(this.folder, `${part} ${machine}.log`), "utf8");
+    return readWholeLines(join(this.folder, `${part} ${machine}.log`));
   }
 
   async end({ keep = false } = {}): Promise<void> {
