@@ -41,7 +41,13 @@ test("status, doctor and upgrade check name hosts with different code, until the
   deploy("v3", `export const schema = [{ id: "typo", sql: "create tabel t (a)" }];\n`);
   await restart("host-b");
   await until(async () => (await nodes.output("doctor")).includes("schema entry typo: near"));
-  expect(await nodes.output("doctor")).not.toContain("different code");
+  const advice = async (): Promise<string> => (await nodes.output("doctor")).replaceAll(/\s+/g, " ");
+  expect(await advice()).not.toContain("different code");
+  expect(await advice()).toMatch(/only the code that runs in host-a suits pool main.* put the former files back there/);
+  deploy("v1");
+  await until(async () => !(await advice()).includes("only the code that runs"));
+  await restart("host-a");
+  expect(await nodes.served()).toBe("host-a");
 
   deploy("v2");
   await restart("host-b");

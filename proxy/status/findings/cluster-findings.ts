@@ -1,7 +1,7 @@
 /** Findings about the cluster as a whole. No table has a row for them, so `hotspare status` prints them first. Pure. */
 import { backupText, lateBackupCure } from "../backup-status.ts";
 import { copyText, RESTING, RESUME } from "../copy-text.ts";
-import { SAME_CODE_CURE } from "../differing-code.ts";
+import { cureOfCode, isLastCode } from "../differing-code.ts";
 import { namesOf, sentence, step, warn, withEvents, type Finding } from "./finding.ts";
 import { passingError, setClockOf, trouble, warning } from "./finding-line.ts";
 import type { JudgedView } from "./judged-view.ts";
@@ -79,10 +79,13 @@ function maintenance({ maintenance: present = null }: Whole): Finding | null {
 
 function otherCode({ differingCode: texts = [] }: Whole): Finding | null {
   if (texts.length === 0) return null;
-  const same = step("Restart all hosts with the same version, standbys first.", "", "hotspare upgrade check");
+  const order = texts.some(isLastCode)
+    ? "Restart no host that still works, until another one can take over."
+    : "Restart all hosts with the same version, standbys first.";
+  const same = step(order, "", "hotspare upgrade check");
   return {
     ...warn("The hosts have several versions of the application.", sentence(texts.join("; ")), same),
-    lines: texts.map((text) => warning("versions", text, SAME_CODE_CURE)),
+    lines: texts.map((text) => warning("versions", text, cureOfCode(text))),
   };
 }
 
