@@ -82,7 +82,8 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
   const count = `${votes.length} of ${MEMBERS} members of the vault vote`;
   if (votes.length - full.length === MEMBERS)
     return { isBad: false, text: `${count}: ${votes.join(", ")}`, mend: null };
-  if (fresh.length === MEMBERS) return { isBad: true, text: `${count}: all have empty disks`, mend: ALL_EMPTY };
+  if (fresh.length === MEMBERS && damaged.length === 0)
+    return { isBad: true, text: `${count}: all have empty disks`, mend: ALL_EMPTY };
   const reasons = [
     ...(silent.length === 0 ? [] : [`no answer from ${silent.map((one) => `${one.id} (${one.problem})`).join(", ")}`]),
     ...fresh.map((id) =>
@@ -204,6 +205,7 @@ interface Troubled {
   readonly isLost: boolean;
 }
 
+const TWO_LOST = 'docs/vault.md, "When two disks are lost"';
 const AFTER_MOUNT = "the member then ends, so start it again unless a supervisor does";
 
 function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, here: string): string {
@@ -225,8 +227,10 @@ function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, he
     return isLost ? log : `${log}. ${lost}`;
   }
   // A member whose disk is not mounted begins anew in the folder below the mount.
+  const absent = [...fresh, ...replaced].filter((member) => !damaged.includes(member));
+  if (isLost && absent.length === 0) return `check the disks of ${damaged.join(" and ")}, and then follow ${TWO_LOST}`;
   if (isLost)
-    return `mount the disk with which ${[...fresh, ...replaced].join(" or ")} voted last, or bring it back: ${AFTER_MOUNT}. Only if both are lost for ever, see docs/vault.md, "When two disks are lost"`;
+    return `mount the disk with which ${absent.join(" or ")} voted last, or bring it back: ${AFTER_MOUNT}. Only if both are lost for ever, see ${TWO_LOST}`;
   const [id] = fresh;
   if (id !== undefined && damaged.includes(id))
     return `check the disk of ${id}, and exchange it if it fails. Then run hotspare vault replace ${id}, and afterwards delete the folders *.damaged-* beside its own`;

@@ -46,6 +46,15 @@ it("status does not call the disk of a member new or unmounted if the member has
 });
 
 describe("the doctor, about the members of the vault", () => {
+  it.each([
+    [member("host-b", "new", { wasDamaged: true }), member("proxy-3"), /^check the disks of host-a and host-b, /],
+    [member("host-b", "new"), member("proxy-3"), /^mount the disk with which host-b voted last/],
+    [member("host-b", "new"), member("proxy-3", "new"), /^mount the disk with which host-b or proxy-3 voted last/],
+  ])("asks nobody to mount a disk whose member has found it damaged (%#)", (second, third, cure) => {
+    const members = [member("host-a", "new", { wasDamaged: true }), second, third];
+    expect(memberFindings(facts({ members }))[0]?.mend).toMatch(cure);
+  });
+
   it("suspects the network of this machine first if no way leads to the others", () => {
     const far = { problem: "connect EHOSTUNREACH 10.0.0.2:7300" };
     const members = [member("host-a"), member("host-b", "silent", far), member("proxy-3", "silent", far)];
