@@ -8,6 +8,7 @@ import { chmodSync, globSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import type { Status } from "../../../proxy/status/status-view.ts";
 import { Authority } from "../../certificates.ts";
 import { Lan, whyNoLan } from "../../cluster/lan.ts";
 import { Nodes, ON_LOOPBACK } from "../../cluster/nodes.ts";
@@ -314,3 +315,48 @@ describe.skipIf(noLan !== null)("the doctor's first advice helps when the cable 
     await content();
   });
 });
+
+test.skipIf(whyNoLan() !== null)(
+  "the doctor's advice helps when the primary of two machines has lost its network, and still reaches the vault",
+  async () => {
+    const lan = new Lan(["m1", "m2"]);
+    const home = (id: string): string => (["host-a", "proxy-1"].includes(id) ? "m1" : "m2");
+    const placement = {
+      address: (id: string) => lan.address(home(id)),
+      launcher: (id: string) => lan.launcher(home(id)),
+      environment: () => ({}),
+    };
+    nodes = await Nodes.make({ hosts: 2, proxies: 2, placement, extra: OPEN_SPACES, onMembers: false });
+    onTestFinished(async () => {
+      doctor = fromHere;
+      await nodes.end();
+      lan.remove();
+    });
+    const on = (machine: string, ...args: string[]): Promise<string> => {
+      const [program = "", ...rest] = [...lan.launcher(machine), process.execPath, MAIN, ...args];
+      return new Promise((resolve) => execFile(program, [...rest, "--config", nodes.config], (_, out) => resolve(out)));
+    };
+    const primary = async (machine: string): Promise<string | null | undefined> =>
+      (JSON.parse(await on(machine, "status", "--json")) as Status).pools[0]?.primary;
+    nodes.startAll();
+    doctor = () => on("m1", "doctor", "--json");
+    await content();
+    const first = (await primary("m1")) ?? "";
+    const [other, machine] = first === "host-a" ? ["host-b", "m2"] : ["host-a", "m1"];
+    doctor = () => on(machine, "doctor", "--json");
+    await until(async () => (await on(machine, "switchover", "--dry-run")).includes("would move"), PATIENTLY);
+
+    lan.cut(home(first));
+    let command: string | undefined;
+    await until(async () => {
+      const cures = (await errors()).map(({ mend }) => mend).join("\n");
+      command = /replace the primary: hotspare (failover .*)/.exec(cures)?.[1];
+      return command !== undefined;
+    }, PATIENTLY);
+    await on(machine, ...String(command).split(" "), "--yes");
+    await until(async () => (await primary(machine)) === other, PATIENTLY);
+    lan.heal(home(first));
+    await content();
+    expect(await primary(home(first))).toBe(other);
+  },
+);
