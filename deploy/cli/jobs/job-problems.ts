@@ -73,7 +73,7 @@ const HELD: Readonly<Record<Exclude<HeldBy, "trouble">, (names: string, jobs: re
   busy: (names, jobs) =>
     `jobs named ${names} wait while the workers are busy with ${runningText(jobs)}. ${CHECK_FIRST}`,
   unknown: (names) =>
-    `jobs named ${names} wait, and no worker runs them. Start a worker or a version of the application that has them, or delete them with --cancel-waiting`,
+    `jobs named ${names} wait, and no worker runs them. Start a worker or a version of the application that has them, or delete them with --cancel-waiting <name>`,
 };
 
 /** Returns one sentence for each reason that `problems` does not name. */

@@ -271,5 +271,5 @@ export class PrintedError {
 
 function unknownText({ name, known }: UnknownJob): string {
   const meant = didYouMean(name, known);
-  return `the worker has no job named ${name}. ${meant === null ? `It has ${known.join(", ")}` : `Is ${meant} meant?`} (hotspare jobs --cancel-waiting removes jobs with a wrong name)`;
+  return `the worker has no job named ${name}. ${meant === null ? `It has ${known.join(", ")}` : `Is ${meant} meant?`} (hotspare jobs --cancel-waiting <name> removes jobs with a wrong name)`;
 }

@@ -14,7 +14,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   Object: "Pass JSON.stringify(value); named values are for places such as :name, in the first place",
   Array: "Pass JSON.stringify(value), or each of its values by itself with ...values",
   ArrayBuffer: "Pass the Buffer itself: its `buffer` also holds the bytes of other Buffers",
-  Promise: "Is an `await` missing?",
+  Promise: "Is an `await` missing? The function of a read or write cannot wait: get the value before it, or from `db`",
   undefined: "Pass null, or check that the property exists under this name",
 };
 const ACCEPTED =

@@ -25,6 +25,7 @@ export const LIMIT_BYTES = 64 * MIB;
 const REST_BYTES = MIB;
 /** From so much on somebody is told why it cannot be cut, and again each time that it has doubled: an image takes a moment, a tool may stay. */
 export const WARN_BYTES = 128 * MIB;
+const OWN_READERS = "That may be a process of this host, which makes a checkpoint or tries schema entries";
 /** Number of calls before the next attempt, after a snapshot or a full disk prevented one. */
 const PAUSE_CALLS = 64;
 /** Longer than any PASSIVE takes. A thread that has ended because of the disk does not answer. */
@@ -138,7 +139,8 @@ export class WalTruncator {
     else this.#pausedCalls = PAUSE_CALLS;
     if (!busy || walBytes < this.#warnBytes) return;
     this.#warnBytes = 2 * walBytes;
-    this.#onDisturbed(`a reader keeps its write-ahead log from being cut, which has ${Math.round(walBytes / MIB)} MiB`);
+    const size = `${Math.round(walBytes / MIB)} MiB`;
+    this.#onDisturbed(`a reader keeps its write-ahead log from being cut, which has ${size}. ${OWN_READERS}`);
   }
 
   /** Returns a separate connection that does not wait for locks. */

@@ -285,7 +285,7 @@ describe("a foreign program that has opened the state", () => {
     writer.exec(`insert into x values (zeroblob(${WARN_BYTES}))`);
     store.trimWal();
     expect(told).toEqual([
-      expect.stringMatching(/^a reader keeps its write-ahead log from being cut, which has \d+ MiB$/),
+      expect.stringMatching(/^a reader keeps its write-ahead log from being cut, which has \d+ MiB\. That may be a /),
     ]);
     for (const each of [reader, writer, store]) each.close();
   });
