@@ -1,6 +1,6 @@
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
 import { libraryOf, nearestPlace, placeInApplication } from "../../shared/runtime/application-place.ts";
-import { applicationFiles, textOf } from "../store/schema/entry-place.ts";
+import { applicationFiles, textOf } from "../../shared/runtime/application-files.ts";
 
 /** Exit code of a host that a supervisor is to start again: what the application needs may come. */
 export const MAY_PASS = { exit: 69 } as const;
@@ -44,7 +44,7 @@ function inLibrary(error: unknown): string | null {
 function placeOfPlugin(library: string): string | null {
   const quoted = String.raw`["']${library.replaceAll(/[^\w/]/g, String.raw`\$&`)}["']`;
   const binding = new RegExp(String.raw`(\w+)[\s}]*(?:from\s*|=\s*require\()${quoted}`);
-  const places = [...applicationFiles()].flatMap((file) => {
+  const places = applicationFiles().flatMap((file) => {
     const text = textOf(file);
     const [, name] = binding.exec(text) ?? [];
     const plugin = String.raw`(?:await )?(?:import|require)\(${quoted}${name === undefined ? "" : String.raw`|${name}\b`}`;

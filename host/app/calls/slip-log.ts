@@ -13,7 +13,7 @@ import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
 import { unawaitedHelper, unawaitedInHooks } from "./source/unawaited-helper.ts";
-import { applicationFiles } from "../../store/schema/entry-place.ts";
+import { applicationFiles } from "../../../shared/runtime/application-files.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
 export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
@@ -197,7 +197,9 @@ export class SlipLog {
     const missed = unawaitedHelper(route);
     if (missed !== null && this.#isNew(missed.place, HELPER_UNAWAITED))
       this.#log.warn({ ...missed, request }, HELPER_UNAWAITED);
-    const files = [...applicationFiles()].filter((file) => !searchedFiles.has(file)).slice(0, FILES_AT_ONCE);
+    const files = applicationFiles()
+      .filter((file) => !searchedFiles.has(file))
+      .slice(0, FILES_AT_ONCE);
     for (const file of files) searchedFiles.add(file);
     for (const inHook of files.flatMap(unawaitedInHooks))
       if (this.#isNew(inHook.place, HELPER_UNAWAITED)) this.#log.warn({ ...inHook }, HELPER_UNAWAITED);

@@ -5,8 +5,8 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { textOnDisk } from "../../../shared/runtime/application-files.ts";
 import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
-import { sourceAt } from "../calls/source/source-text.ts";
 
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*["'](\.\.?\/[^"'\n]*)["']/g;
 /** Other files, such as JSON, often have the settings of one machine. */
@@ -76,7 +76,7 @@ function hashFiles(entries: readonly string[]): HashedFiles {
   const hash = createHash("sha256");
   const files = new Set(entries);
   for (const file of files) {
-    const source = sourceAt(file);
+    const source = textOnDisk(file);
     hash.update(`${source.replaceAll("\r\n", "\n")}\0`);
     for (const [, path = ""] of source.matchAll(RELATIVE_IMPORT)) {
       const imported = files.size < MAX_FILES ? resolveFrom(file, path) : null;

@@ -9,8 +9,8 @@ import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../../shared/errors.ts";
 import { linesIn } from "../../../shared/local-files.ts";
+import { noteApplicationFile, textOf } from "../../../shared/runtime/application-files.ts";
 import { withPath } from "../../../shared/runtime/application-place.ts";
-import { noteApplicationFile } from "../../store/schema/entry-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
 
 /** A line that only an ES module has. Types are erased from TypeScript, so a CommonJS file may import them. */
@@ -121,7 +121,7 @@ function hookLoading(): void {
 }
 
 function isEsModule(url: string): boolean {
-  const text = readFileSync(fileURLToPath(url), "utf8").replace(/^\uFEFF/, "");
+  const text = textOf(fileURLToPath(url)).replace(/^\uFEFF/, "");
   return ES_LINE.test(text) && !COMMON_JS.test(text);
 }
 

@@ -1,17 +1,7 @@
 /** Finds a schema entry in the files of the application. An entry is a plain object, so no stack leads to it. */
-import { readFileSync } from "node:fs";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
+import { applicationFiles, textOf } from "../../../shared/runtime/application-files.ts";
 import type { SchemaEntry } from "./schema-entries.ts";
-
-const MAX_FILES = 2000;
-/** The modules of applications that this thread has loaded. */
-const files = new Set<string>();
-
-export const applicationFiles = (): ReadonlySet<string> => files;
-
-export function noteApplicationFile(file: string): void {
-  if (files.size < MAX_FILES) files.add(file);
-}
 
 /** Returns the error, with file and line if it is that of an entry which can be found. */
 export function withEntryPlace(error: unknown, schema: readonly SchemaEntry[]): unknown {
@@ -51,20 +41,11 @@ export function placesOfId(id: string, count: number): readonly string[] {
 function objectsWithId(id: string): readonly { readonly place: string; readonly following: string }[] {
   const quoted = id.replaceAll(/[^\w\s]/g, String.raw`\$&`);
   const key = new RegExp(String.raw`\bid["']?\s*:\s*(["'\x60])${quoted}\1`, "g");
-  return [...files].flatMap((file) => {
+  return applicationFiles().flatMap((file) => {
     const text = textOf(file);
     return [...text.matchAll(key)].map(({ 0: match, index }) => ({
       place: `${file}:${text.slice(0, index).split("\n").length}`,
       following: text.slice(index + match.length).split(/\bid["']?\s*:/, 1)[0] ?? "",
     }));
   });
-}
-
-/** Returns the source of such a module; empty if it cannot be read. */
-export function textOf(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch {
-    return "";
-  }
 }

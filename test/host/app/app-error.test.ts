@@ -12,7 +12,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { HandClock } from "../replica/hand-clock.ts";
-import { noteApplicationFile } from "../../../host/store/schema/entry-place.ts";
+import { noteApplicationFile } from "../../../shared/runtime/application-files.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { FakePoolAccess } from "./http/fake-pool-access.ts";
 

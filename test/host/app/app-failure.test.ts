@@ -4,7 +4,7 @@ import websocket from "@fastify/websocket";
 import Fastify from "fastify";
 import { expect, it } from "vitest";
 import { appFailure } from "../../../host/app/app-failure.ts";
-import { noteApplicationFile } from "../../../host/store/schema/entry-place.ts";
+import { noteApplicationFile } from "../../../shared/runtime/application-files.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();

@@ -1,5 +1,5 @@
 /** Reads the source of an application around a place of a stack. It has no parser, and in doubt returns too little. */
-import { readFileSync } from "node:fs";
+import { textOf } from "../../../../shared/runtime/application-files.ts";
 
 const TEXT_OR_COMMENT = /"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`|\/\/.*|\/\*[^]*?\*\//g;
 const TOKEN = /[\w$.]+|\S/g;
@@ -8,13 +8,7 @@ const STATEMENT = /^(?:if|else|try|catch|finally|for|while|do|switch)$/;
 const MAX_LETTERS = 200_000;
 
 /** Returns the whole file of a place; empty if it cannot be read. */
-export function sourceAt(place: string): string {
-  try {
-    return readFileSync(place.replace(/(?::\d+)+$/, ""), "utf8");
-  } catch {
-    return "";
-  }
-}
+export const sourceAt = (place: string): string => textOf(place.replace(/(?::\d+)+$/, ""));
 
 /** Returns the place of the only line in the file of `place` that defines a property of that name; otherwise `place`. */
 export function placeOfProperty(place: string, name: string): string {

@@ -4,6 +4,7 @@ import { expect, it } from "vitest";
 import { isChangeList } from "../../../../host/app/calls/dropped-jobs.ts";
 import { missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
 import { unawaitedHelper, unawaitedInHooks } from "../../../../host/app/calls/source/unawaited-helper.ts";
+import { noteApplicationFile } from "../../../../shared/runtime/application-files.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();
@@ -155,3 +156,18 @@ it.each([
   ["REPLACE INTO t values (1)", true],
   ["delete from t", true],
 ])("whether a returned text is a statement: %s", (text, isSql) => expect(isChangeList([text])).toBe(isSql));
+
+it("the host judges the code that it has loaded, and not a newer file on the disk", () => {
+  const [right, wrong] = [
+    "const rows     = await pool.read(request, all);",
+    "const { rows } = await pool.read(request, all);",
+  ];
+  const judged = (name: string, loaded: string, saved: string): boolean => {
+    const file = join(folder, name);
+    writeFileSync(file, loaded);
+    noteApplicationFile(file);
+    writeFileSync(file, saved);
+    return missedInRead(`${file}:1:29`, [{ id: 1 }]) !== null;
+  };
+  expect([judged("broken.js", right, wrong), judged("mended.js", wrong, right)]).toEqual([false, true]);
+});
