@@ -97,6 +97,10 @@ export async function watchFiles(
       );
     }),
   );
+  const absent = [...new Set([...entries.map((entry) => dirname(entry)), process.cwd()])]
+    .flatMap((folder) => [...LOCK_FILES, ".env"].map((name) => join(folder, name)))
+    .filter((path) => entries.some((entry) => entry.startsWith(dirname(path) + sep)) && !existsSync(path));
+  ends.push(...absent.map((path) => whenWritten(path, () => edited(path))));
   watchers.set(file, imported);
   await Promise.all(
     [...watchers.values()].map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))),
@@ -152,6 +156,13 @@ function withoutTimeStamps(text: string, nowMs: number): string {
 }
 
 const LOOK_MS = 200;
+
+/** For a file that does not exist yet. Returns a function that ends the looking. */
+function whenWritten(path: string, written: () => void): () => void {
+  const compare = (now: Stats, before: Stats): void => void (now.mtimeMs !== before.mtimeMs && written());
+  watchFile(path, { interval: LOOK_MS }, compare);
+  return () => unwatchFile(path, compare);
+}
 
 /** A build often makes its folder anew, and a watcher stays with the old one. Returns a function that ends the looking. */
 function whenReplaced(folder: string, replaced: () => void): () => void {

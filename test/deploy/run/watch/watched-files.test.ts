@@ -78,3 +78,15 @@ it.each([
   await until(() => seen.length > 0);
   expect(new Set(seen)).toEqual(new Set([join(top, name)]));
 });
+
+it.each([".env", "package-lock.json"])("%s counts although it is made after the start", async (name) => {
+  const top = mkdtempSync(join(root, "later-"));
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, app: join(top, "app.ts") }));
+  const seen: string[] = [];
+  const file = join(root, "hotspare.yaml");
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.push(path), systemClock));
+  // Node.js takes its first look in the background.
+  await until(() => (writeFileSync(join(top, name), "one"), seen.length > 0), { everyMs: 50 });
+  expect(new Set(seen)).toEqual(new Set([join(top, name)]));
+});
