@@ -46,6 +46,7 @@ test("status, doctor and upgrade check name hosts with different code, until the
   expect(await advice()).toMatch(/only the code that runs in host-a suits pool main.* put the former files back there/);
   deploy("v1");
   await until(async () => !(await advice()).includes("only the code that runs"));
+  await until(async () => /host-b still runs the code from before .* only restart it/.test(await advice()));
   await restart("host-a");
   expect(await nodes.served()).toBe("host-a");
 

@@ -215,7 +215,7 @@ function standby(pool: string, { host, unfit, alarm }: Behind, facts: DoctorFact
     return warning(
       SUBJECT,
       `pool ${pool}: ${host} cannot take over: ${unfit}`,
-      `${upgradeFirst(host, unfit ?? "", facts)}${cureOf(unfit ?? "", pool, facts)}`,
+      `${restartFirst(host, pool, facts)}${upgradeFirst(host, unfit ?? "", facts)}${cureOf(unfit ?? "", pool, facts)}`,
       links,
     );
   const primary = reportedPools(facts).find((one) => one.pool === pool && one.serving);
@@ -323,6 +323,15 @@ const FIRST_ENTRY =
 const STILL_OLD = ". But if the primary has the newer application, only update and restart this host";
 const TRIES_AGAIN = "remove that reason; the host needs no restart, and can take over again after its pause";
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
+
+/** Somebody may have corrected the files and forgotten the restart. That harms no pool if the host serves none. */
+function restartFirst(host: string, pool: string, { hosts }: DoctorFacts): string {
+  const pools = hosts.find((one) => one.host.id === host)?.report?.pools ?? [];
+  const { isCodeOutdated = false, schemaProblem } = pools.find((one) => one.pool === pool) ?? {};
+  return isCodeOutdated && schemaProblem !== undefined && !pools.some(({ serving }) => serving)
+    ? `${host} still runs the code from before the last change of its files. If these are right now, only restart it. Otherwise `
+    : "";
+}
 
 /** To such a host a correct entry with `replaces` looks changed. */
 function upgradeFirst(host: string, unfit: string, { hosts }: DoctorFacts): string {
