@@ -24,7 +24,7 @@ export const VAULT_SETTINGS = inCommon(COMMON, {
     text: "Three hosts or proxies whose machines keep the vault on their own disks, instead of a shared folder ([how](vault.md#on-the-disks-of-three-machines)).",
     since: "0.3.0",
   }),
-  "vault.id": computed(vaultId, "none until `hotspare init` writes it", {
+  "vault.id": computed(vaultId, "none until `hotspare init` writes it; with `vault.members`, derived from `cluster`", {
     text: "Id of the vault; a host refuses to start with another vault.",
   }),
   "vault.key": computed(filePath, "none: it is not encrypted", {
