@@ -160,7 +160,7 @@ export class AppServer {
     } catch (error) {
       throw appFailure(options.app.name, explainImport(error));
     }
-    if (isOfUser) guardSocketListeners(contexts, slips);
+    if (isOfUser) guardSocketListeners(server.fastify.server, contexts, slips);
     pool.open();
     allowReady();
     return server;

@@ -88,6 +88,8 @@ export function placeOfCrash(error: unknown): string | null {
 /** A property, so that it reaches another thread with the error. */
 const ORIGIN = "hotspareOrigin";
 const UNTOLD = "a line that Node.js does not name";
+const OWN_PORT =
+  ". Each host runs the application, so it cannot have a port of its own. Give `app.server` to a server of WebSockets";
 let isBlaming = false;
 
 interface RequestPlace {
@@ -110,6 +112,7 @@ export function blameApplication(present: () => RequestPlace | null): void {
       .filter(Boolean)
       .join(", ");
     if (typeof error === "object" && error !== null) Reflect.set(error, ORIGIN, origin);
+    if (error instanceof Error && error.message.startsWith("listen EADDRINUSE")) error.message += OWN_PORT;
   });
 }
 

@@ -1,25 +1,44 @@
 /** Keeps a host alive when a listener of a WebSocket fails. Any client can send what `JSON.parse` refuses, to one host after the other. */
 import { EventEmitter } from "node:events";
-import type { IncomingMessage } from "node:http";
+import type { IncomingMessage, Server } from "node:http";
 import type { FastifyInstance } from "fastify";
 import { isOfApplication } from "../../../shared/runtime/application-place.ts";
 import { PoolCalls } from "./pool-calls.ts";
 import type { SlipLog } from "./slip-log.ts";
 
+const guarded = new WeakSet<EventEmitter>();
+
 /** @param contexts all contexts of the application. `@fastify/websocket` decorates the one in which it was registered. */
-export function guardSocketListeners(contexts: readonly FastifyInstance[], slips: SlipLog): void {
+export function guardSocketListeners(http: Server, contexts: readonly FastifyInstance[], slips: SlipLog): void {
   const servers = new Set(contexts.map((context): unknown => Reflect.get(context, "websocketServer")));
   for (const server of servers)
     if (server instanceof EventEmitter)
       server.prependListener("connection", (socket: EventEmitter, request?: IncomingMessage) =>
         guard(socket, nameOf(request), slips),
       );
+  // A listener would tell the host that this application takes upgrades.
+  if (http.listenerCount("upgrade") === 0) return;
+  http.prependListener("upgrade", (request, connection) =>
+    connection.on("newListener", () => {
+      const socket = webSocketOf(connection);
+      if (socket !== null) guard(socket, nameOf(request), slips);
+    }),
+  );
+}
+
+/** The host cannot reach a server of `ws` that the application has made itself. But `ws` marks a connection before it listens to it. */
+function webSocketOf(connection: object): EventEmitter | null {
+  const mark = Object.getOwnPropertySymbols(connection).find(({ description }) => description === "websocket");
+  const socket: unknown = mark && Reflect.get(connection, mark);
+  return socket instanceof EventEmitter ? socket : null;
 }
 
 /** Without the query, in which browsers send their token. */
 const nameOf = (request?: IncomingMessage): string => `WebSocket ${request?.url?.split("?", 1)[0] ?? ""}`;
 
 function guard(socket: EventEmitter, name: string, slips: SlipLog): void {
+  if (guarded.has(socket)) return;
+  guarded.add(socket);
   // They own the rejections of `async` listeners.
   const calls = new PoolCalls({
     tell: (slip) => slips.failed(slip, name),
