@@ -41,7 +41,7 @@ import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts
 import type { Answer } from "../../shared/wire/messages.ts";
 import type { AppWorkers } from "../app/workers/app-workers.ts";
 import { handleWorkerCall } from "../app/workers/handle-worker-call.ts";
-import { WorkerNumbers } from "../app/workers/worker-numbers.ts";
+import { WorkerTexts } from "../app/workers/worker-texts.ts";
 import { MAX_RELAYED_LETTERS, readCall, writeText } from "../app/workers/worker-call-text.ts";
 
 /** What proxies give as the cause of their order if the main thread of the primary hangs, or the thread of the pool. */
@@ -64,7 +64,7 @@ export class OpenedPool {
   readonly #hasJobs: boolean;
   /** For statements from other hosts. */
   readonly #relayed: AppPool;
-  readonly #numbers: WorkerNumbers;
+  readonly #textColumns: WorkerTexts;
   readonly #folder: PoolDataFolder;
   readonly #files: PoolFiles | null;
   readonly #log: Log;
@@ -131,7 +131,7 @@ export class OpenedPool {
     this.#schedules = schedules;
     this.#runner = runner;
     this.#hasJobs = hasJobs;
-    this.#numbers = new WorkerNumbers(log.child({ pool: config.id }));
+    this.#textColumns = new WorkerTexts(log.child({ pool: config.id }));
     this.#relayed = new AppPool(replica, log.child({ pool: config.id }), null);
     this.#relayed.open();
     replica.appWrites = server.failedWrites;
@@ -197,7 +197,7 @@ export class OpenedPool {
   /** Runs the statements of a worker beside another host. @throws {HotspareError} HS_NOT_PRIMARY and as `Pool.write` */
   async work(call: string): Promise<Answer<"work">> {
     try {
-      const rows = await handleWorkerCall(this.#relayed, readCall(call), MAX_RELAYED_LETTERS, this.#numbers);
+      const rows = await handleWorkerCall(this.#relayed, readCall(call), MAX_RELAYED_LETTERS, this.#textColumns);
       return { result: writeText(rows) };
     } catch (error) {
       // A wrong statement is a fault of the worker that sent it, and must not end this host.

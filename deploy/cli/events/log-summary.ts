@@ -17,7 +17,7 @@ import {
   JSON_EMPTY,
   KEY_DOUBTFUL,
   LISTENER_FAILED,
-  NUMBER_IN_TEXT,
+  NO_TEXT,
   OBJECT_IN_TEXT,
   PROMISE_SENT,
   REFUSAL_COMMITS,
@@ -337,7 +337,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     [JSON_EMPTY]: (fields) => mistake(`${prefixOf(fields["request"])}a result loses its content`, fields),
     [SOCKET_UNAWAITED]: (fields) =>
       mistake(`${prefixOf(fields["request"])}a listener of a WebSocket did not await ${text(fields["call"])}`, fields),
-    [NUMBER_IN_TEXT]: (fields) => mistake(NUMBER_IN_TEXT, fields),
+    [NO_TEXT]: (fields) => mistake(NO_TEXT, fields),
     [OBJECT_IN_TEXT]: (fields) => mistake(OBJECT_IN_TEXT, fields),
     [ROWID_STALE]: (fields) => mistake(ROWID_STALE, fields),
     [KEY_DOUBTFUL]: (fields) => mistake("writes may be dropped", fields),

@@ -6,7 +6,7 @@ import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { findObjectText } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
-import { NumberTexts } from "../../store/sqlite/number-texts.ts";
+import { TextColumns } from "../../store/sqlite/text-columns.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { isChangeList } from "./dropped-jobs.ts";
 import { InnerPromises } from "./inner-promises.ts";
@@ -69,14 +69,14 @@ export class CheckedDbs {
   /** The function that runs at present; `null`: none. */
   static present: DbUse | null = null;
   readonly #missing = new MissingValues();
-  readonly #numbers = new NumberTexts();
+  readonly #textColumns = new TextColumns();
   readonly #slips: SlipLog;
   readonly #traces = new Map<string, number>();
   /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
   readonly #late = new Set<string>();
   readonly #isOfUser: boolean;
   #objectTexts = 0;
-  #numberTexts = 0;
+  #noTexts = 0;
   #unreadQueries = 0;
   #doubtfulIds = 0;
   #refusedChanges = 0;
@@ -187,7 +187,7 @@ export class CheckedDbs {
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
-        if (this.#isOfUser && call.isWrite) this.#lookForNumbers(this.#numbers.find(sql, parameters, db), callee);
+        if (this.#isOfUser && call.isWrite) this.#lookForNoText(this.#textColumns.find(sql, parameters, db), callee);
         if (dropsRows && this.#isOfUser && call.isWrite) this.#lookForQuery("run", sql, call, callee);
         if (this.#isOfUser && call.hasRefused()) this.#lookForChange(sql, call, callee);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
@@ -276,10 +276,10 @@ export class CheckedDbs {
     this.#slips.changedAfterRefusal(placeOfCall(traceCall(callee), null), call.request);
   }
 
-  #lookForNumbers(reason: string | null, callee: (...args: never[]) => unknown): void {
-    if (reason === null || this.#numberTexts >= MAX_TRACES) return;
-    this.#numberTexts += 1;
-    this.#slips.numberText(reason, placeOfCall(traceCall(callee), null));
+  #lookForNoText(reason: string | null, callee: (...args: never[]) => unknown): void {
+    if (reason === null || this.#noTexts >= MAX_TRACES) return;
+    this.#noTexts += 1;
+    this.#slips.noText(reason, placeOfCall(traceCall(callee), null));
   }
 
   /** Afterwards, because a wrong value is an error of its own. */

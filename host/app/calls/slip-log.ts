@@ -41,7 +41,7 @@ export const ROUTE_SILENT = "a request of the application gets no response";
 export const VALUE_MISSED = "the application misreads a result of the pool";
 export const VALUE_FRESH = "after a takeover the application may answer with a value that it has not stored";
 export const HELPER_UNAWAITED = "the application takes a promise for its result";
-export const NUMBER_IN_TEXT = "a whole number has become a text that ends with .0";
+export const NO_TEXT = "a text column gets a value that is no text";
 export const OBJECT_IN_TEXT = "an object has become a text in a value of an SQL statement";
 export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
@@ -269,8 +269,8 @@ export class SlipLog {
     if (this.#isNew(place, OBJECT_IN_TEXT)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
   }
 
-  numberText(reason: string, place: string | null): void {
-    if (this.#isNew(place, NUMBER_IN_TEXT)) this.#log.warn({ place, reason }, NUMBER_IN_TEXT);
+  noText(reason: string, place: string | null): void {
+    if (this.#isNew(place, NO_TEXT)) this.#log.warn({ place, reason }, NO_TEXT);
   }
 
   unreadRows(method: "run" | "exec", place: string | null, request: string | null): void {

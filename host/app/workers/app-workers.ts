@@ -14,7 +14,7 @@ import type { PoolAccess } from "../../commit/pool-access.ts";
 import { lsn } from "../../../shared/position.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import { handleWorkerCall } from "./handle-worker-call.ts";
-import { WorkerNumbers } from "./worker-numbers.ts";
+import { WorkerTexts } from "./worker-texts.ts";
 import type { WorkerCall, WorkerRequest } from "./worker-messages.ts";
 import type { StartWorker } from "./worker-process.ts";
 import { AppWorkerSlot } from "./worker-slot.ts";
@@ -50,7 +50,7 @@ const MAX_PROBLEM_LETTERS = 1000;
 export class AppWorkers {
   readonly #options: AppWorkersOptions;
   readonly #slots: readonly AppWorkerSlot[];
-  readonly #numbers: WorkerNumbers;
+  readonly #textColumns: WorkerTexts;
   #unlisten: readonly (() => void)[] = [];
   /** LSN of the last write of a worker. */
   #writtenLsn = 0;
@@ -58,7 +58,7 @@ export class AppWorkers {
 
   constructor(options: AppWorkersOptions) {
     this.#options = options;
-    this.#numbers = new WorkerNumbers(options.log);
+    this.#textColumns = new WorkerTexts(options.log);
     this.#slots = Array.from({ length: options.count }, (_, index) => this.#slot(index + 1));
   }
 
@@ -96,7 +96,7 @@ export class AppWorkers {
     const { pool, access, relay } = this.#options;
     if (call.type === "reach") return await access.read({ type: "session", lsn: lsn(call.lsn) }, () => null);
     const isLocal = call.type === "read" && call.consistency === "local";
-    if (isLocal || access.serving || relay === null) return await handleWorkerCall(pool, call, null, this.#numbers);
+    if (isLocal || access.serving || relay === null) return await handleWorkerCall(pool, call, null, this.#textColumns);
     return await relay(call);
   }
 

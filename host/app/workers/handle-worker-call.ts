@@ -6,7 +6,7 @@ import { MISSING_JOB_TABLE, NO_JOB_TABLES } from "../jobs/tables/job-tables.ts";
 import type { Pool, Seen } from "../pool.ts";
 import { writeText } from "./worker-call-text.ts";
 import type { WorkerCall } from "./worker-messages.ts";
-import type { WorkerNumbers } from "./worker-numbers.ts";
+import type { WorkerTexts } from "./worker-texts.ts";
 import type { Db, Row } from "../../store/sqlite/db.ts";
 
 /** Approximate maximum size of the rows of one read; the host holds them until the worker has received them. */
@@ -14,8 +14,8 @@ const MAX_READ_BYTES = 8 * 1024 * 1024;
 const VALUE_BYTES = 8;
 
 /** @param maxLetters limit of the rows as text; a write with more of them changes nothing. `null`: none. */
-export const handleWorkerCall: typeof runCall = (pool, call, maxLetters, numbers) =>
-  runCall(pool, call, maxLetters, numbers).catch((error: unknown) => {
+export const handleWorkerCall: typeof runCall = (pool, call, maxLetters, texts) =>
+  runCall(pool, call, maxLetters, texts).catch((error: unknown) => {
     if (error instanceof Error && MISSING_JOB_TABLE.test(error.message)) error.message += `: ${NO_JOB_TABLES}`;
     throw error;
   });
@@ -24,7 +24,7 @@ function runCall(
   pool: Pick<Pool, "read" | "write">,
   call: WorkerCall,
   maxLetters: number | null,
-  numbers?: WorkerNumbers,
+  texts?: WorkerTexts,
 ): Promise<unknown> {
   const { queries } = call;
   if (call.type === "read")
@@ -33,7 +33,7 @@ function runCall(
     checked(
       queries.map((query) => {
         const rows = runInCommit(db, query, commit);
-        numbers?.look(query, db);
+        texts?.look(query, db);
         return rows;
       }),
       maxLetters,

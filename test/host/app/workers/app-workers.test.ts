@@ -118,8 +118,8 @@ it("a worker gets the same answers from the pool as the application, exactly onc
   expect(logged.filter(({ msg }) => msg.includes("too few values"))).toEqual([
     expect.objectContaining({ reason: "0 of 1 values", place: expect.stringMatching(/asking-worker\.ts:\d+/) }),
   ]);
-  await until(() => logged.some(({ msg }) => msg.includes("has become a text")), PATIENCE);
-  expect(logged.filter(({ msg }) => msg.includes("has become a text"))).toMatchObject([
+  await until(() => logged.some(({ msg }) => msg.includes("that is no text")), PATIENCE);
+  expect(logged.filter(({ msg }) => msg.includes("that is no text"))).toMatchObject([
     { reason: expect.stringContaining("[object Promise]"), place: expect.stringMatching(/asking-worker\.ts:\d+/) },
   ]);
 });

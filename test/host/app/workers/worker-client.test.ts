@@ -3,7 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
-import { WorkerNumbers } from "../../../../host/app/workers/worker-numbers.ts";
+import { WorkerTexts } from "../../../../host/app/workers/worker-texts.ts";
 import type { Log } from "../../../../shared/log.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
 import { nearestPlace } from "../../../../shared/runtime/application-place.ts";
@@ -68,7 +68,7 @@ it("the host logs once that a statement of a job writes a number into a text col
     ["insert into audit values (?)", 16],
     ["insert into audit values (?)", 17],
   ] as const;
-  await handleWorkerCall(pool as never, { type: "write", key: null, queries }, null, new WorkerNumbers({ warn }));
+  await handleWorkerCall(pool as never, { type: "write", key: null, queries }, null, new WorkerTexts({ warn }));
   expect(warn.mock.calls.map(([fields]) => fields)).toEqual([
     { reason: expect.stringMatching(/insert into audit.*column what stores 5 as '5.0'/) },
   ]);

@@ -1,8 +1,8 @@
-/** The hint about a number in a text column must agree with what SQLite stores. */
+/** The hint about a number or bytes in a text column must agree with what SQLite stores. */
 import { DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
 import type { Db, Values } from "../../../host/store/sqlite/db.ts";
-import { NumberTexts } from "../../../host/store/sqlite/number-texts.ts";
+import { TextColumns } from "../../../host/store/sqlite/text-columns.ts";
 
 test.each<readonly [string, Values, boolean]>([
   ["insert into t (zip) values (?)", [12_345], true],
@@ -23,6 +23,9 @@ test.each<readonly [string, Values, boolean]>([
   ["update t set zip = ? where n = ?", ["x", 0], false],
   ["update t set n = zip = ?", [5], false],
   ["update t set (zip, n) = (?, ?)", ["x", 5], false],
+  ["insert into t (zip) values (?)", [Buffer.from("hey")], true],
+  ["update t set note = :note", [{ note: Buffer.from("hey") }], true],
+  ["insert into t (n, zip) values (?, ?)", [Buffer.from("hey"), "x"], false],
   ["select ? as zip", [5], false],
 ])("%s with %o", (sql, values, isSpoiled) => {
   const database = new DatabaseSync(":memory:");
@@ -30,6 +33,8 @@ test.each<readonly [string, Values, boolean]>([
   database.exec("create table t (n integer, zip text, note varchar(9)); insert into t (n) values (0)");
   const db = database as unknown as Db;
   db.prepare(sql).all(...values);
-  const spoiled = db.prepare("select 1 from t where zip like '%.0' or note like '%.0'").get();
-  expect([new NumberTexts().find(sql, values, db) !== null, spoiled !== undefined]).toEqual([isSpoiled, isSpoiled]);
+  const spoiled = db
+    .prepare("select 1 from t where zip like '%.0' or note like '%.0' or 'blob' in (typeof(zip), typeof(note))")
+    .get();
+  expect([new TextColumns().find(sql, values, db) !== null, spoiled !== undefined]).toEqual([isSpoiled, isSpoiled]);
 });

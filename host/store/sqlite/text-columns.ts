@@ -1,5 +1,5 @@
 /**
- * Finds a whole number that a statement writes into a text column. `node:sqlite` binds each number as a real, so SQLite stores a postcode
+ * Finds bytes or a whole number that a statement writes into a text column. `node:sqlite` binds each number as a real, so SQLite stores a postcode
  * as '12345.0', and stored data may rely on that. Only a value that an insert or update assigns as it is counts.
  */
 import type { Db, Values } from "./db.ts";
@@ -20,20 +20,22 @@ const INSERT = /^\s*(?:insert(?:\s+or\s+\w+)?|replace)\s+into\s+(\w+)\b\s*(?:\((
 const UPDATE = /^\s*update(?:\s+or\s+\w+)?\s+(\w+)\s+set\b/i;
 const PLACE = /^(?:\?|[:@$]\w+)$/;
 
-export class NumberTexts {
+export class TextColumns {
   readonly #targets = new Map<string, readonly Target[]>();
 
   /** Call it after the statement has run. Returns the mistake, for people; `null`: there is none. */
   find(sql: string, parameters: Values, db: Db): string | null {
     const [first] = parameters;
     const named = typeof first === "object" && first !== null && !ArrayBuffer.isView(first) ? first : null;
-    if (named === null && !parameters.some(Number.isInteger)) return null;
+    if (named === null && !parameters.some((value) => Number.isInteger(value) || ArrayBuffer.isView(value)))
+      return null;
     for (const { column, place } of this.#targetsOf(sql, db)) {
       const value =
         typeof place === "number"
           ? parameters[place + (named === null ? 0 : 1)]
           : (named?.[place] ?? named?.[place.slice(1)]);
       if (Number.isInteger(value)) return `the text column ${column} stores 5 as '5.0'. Pass String(value)`;
+      if (ArrayBuffer.isView(value)) return `the text column ${column} stores bytes as a blob. Pass String(buffer)`;
     }
     return null;
   }
