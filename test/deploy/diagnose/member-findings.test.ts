@@ -3,7 +3,7 @@ import type { NodeId } from "../../../shared/ids.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
-import { memberFindings, vaultFindings } from "../../../deploy/cli/diagnose/findings/vault-findings.ts";
+import { memberFindings, vaultCure, vaultFindings } from "../../../deploy/cli/diagnose/findings/vault-findings.ts";
 import { statusText } from "../../../deploy/cli/diagnose/status-text.ts";
 import { facts } from "./example-facts.ts";
 
@@ -46,6 +46,13 @@ it("status does not call the disk of a member new or unmounted if the member has
 });
 
 describe("the doctor, about the members of the vault", () => {
+  it("blames the network for writes that hang only if a majority has room", () => {
+    const cure = (...room: readonly number[]): string =>
+      vaultCure(facts({ members: room.map((freeBytes, at) => member(`m${at}`, "votes", { freeBytes })) }), "");
+    expect(cure(0, 0, 2 ** 40)).toBe("free some space on the disk of m0 and m1");
+    expect(cure(0, 2 ** 40, 2 ** 40)).toMatch(/^check the network/);
+  });
+
   it.each([
     [member("host-b", "new", { wasDamaged: true }), member("proxy-3"), /^check the disks of host-a and host-b, /],
     [member("host-b", "new"), member("proxy-3"), /^mount the disk with which host-b voted last/],

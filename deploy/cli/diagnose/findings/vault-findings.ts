@@ -302,6 +302,9 @@ export function vaultCure(facts: DoctorFacts, ofShare: string): string {
   // A member that the others do not trust cannot vote either.
   if (missing.length > 0 && strangers.length === 0)
     return `bring the missing members of the vault back: ${missing.join(" and ")}`;
+  // A write that only one member could store waits for a second one, as it would without a network.
+  const full = fullMembers(members);
+  if (members.length - full.length < MAJORITY) return `free some space on the disk of ${full.join(" and ")}`;
   // This command has just read the vault, and hosts look for it only every few seconds.
   if (facts.vault.seen && strangers.length === 0 && reasons.some((reason) => reason?.includes(MEMBERS_WITHOUT_VAULT)))
     return "wait some seconds, because the vault is there now";
