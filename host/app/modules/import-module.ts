@@ -2,16 +2,15 @@
  * Imports a module of a user, as an ES module or as CommonJS. `npm init` declares a project as CommonJS, so files with `import` or
  * `export` are ES modules there too, whatever the nearest `package.json` says. A syntax error names file and line.
  */
-import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { reasonOf } from "../../../shared/errors.ts";
 import { linesIn } from "../../../shared/local-files.ts";
 import { noteApplicationFile, textOf } from "../../../shared/runtime/application-files.ts";
-import { withPath } from "../../../shared/runtime/application-place.ts";
 import { commonJsExports } from "./common-js-exports.ts";
+import { placeOfSyntaxError } from "./syntax-place.ts";
 
 /** A line that only an ES module has. Types are erased from TypeScript, so a CommonJS file may import them. */
 const ES_LINE = /^(?:import(?:\s*["'{*]|\s+(?!type\b)[\w$])|export\s+(?!type\b|interface\b|declare\b)[{*\w])/m;
@@ -25,7 +24,6 @@ const AS_TYPE = ". If that is a type, write `type` before its name in the import
 const MISSING_MODULE =
   /^(?:Cannot find (?:module|package)|Directory import) '(.+)' (?:is not [\w ]+ )?imported from (\/.+\.[cm]?[jt]s)$/m;
 const MISSING_ATTRIBUTE = /^Module "(.+)" needs an import attribute of "type: json"$/;
-const CHECK_MS = 5000;
 const MAX_CHECKED_FILES = 50;
 
 /** The ES modules of users that Node.js loaded last, the newest first. */
@@ -55,7 +53,7 @@ export function explainImport(error: unknown): unknown {
   if (error instanceof Error && isDenied(error.message)) error.message += DENIED;
   if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
   if (error instanceof SyntaxError && MISSING_NAME.test(error.message)) error.message += AS_TYPE;
-  const place = error instanceof SyntaxError ? placeOf(error) : null;
+  const place = error instanceof SyntaxError ? placeOfSyntaxError(error, loaded) : null;
   return place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
 }
 
@@ -123,21 +121,4 @@ function hookLoading(): void {
 function isEsModule(url: string): boolean {
   const text = textOf(fileURLToPath(url)).replace(/^\uFEFF/, "");
   return ES_LINE.test(text) && !COMMON_JS.test(text);
-}
-
-/** Node.js begins the stack with the place, except for JavaScript in ES modules: there a second process has to tell the line. */
-function placeOf({ stack = "" }: SyntaxError): string | null {
-  const [first = ""] = stack.split("\n");
-  if (/^(?:file:\/\/)?\/.*:\d+$/.test(first)) return withPath(first);
-  for (const file of loaded.filter((path) => /\.m?js$/.test(path))) {
-    const { stderr } = spawnSync(process.execPath, ["--input-type=module", "--check", "-"], {
-      input: readFileSync(file),
-      encoding: "utf8",
-      env: {},
-      timeout: CHECK_MS,
-    });
-    const line = /^\[stdin\]:(\d+)$/m.exec(stderr)?.[1];
-    if (line !== undefined) return `${file}:${line}`;
-  }
-  return null;
 }

@@ -91,6 +91,15 @@ describe("loading an application", () => {
     expect(await loadInNode([app])).toEqual([expect.stringMatching(/'Order'.*write `type` before.*typed\.ts:1/)]);
   });
 
+  it("names the line of a syntax error that shows only after the types are stripped", async () => {
+    file("right.ts", "export const right: number = 1;");
+    const apps = ["const value = 2;", "const form = /(a/;", "export { absent };"].map((slip, at) => {
+      file(`wrong${at}.ts`, `export const value: number = 1;\ninterface Order {}\n${slip}\n`);
+      return file(`app${at}.ts`, `import "./wrong${at}.ts"; import "./right.ts"; export default (): void => {};`);
+    });
+    expect(await loadInNode(apps)).toEqual(apps.map((_, at): unknown => expect.stringContaining(`wrong${at}.ts:3)`)));
+  });
+
   it("names a file with a syntax error that the application imports as it registers", async () => {
     const route = file("route.mjs", "// orders\nexport default (app) => app.get('/', () => 1;\n");
     const app = file("app.mjs", 'export default async (app) => void (await app.register(import("./route.mjs")));');
