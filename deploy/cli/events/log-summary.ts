@@ -278,6 +278,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
           `${prefixOf(fields["request"])}${text(call)} failed, and an \`await\` is missing before it`,
           fields,
         );
+      if (method === undefined && fields["request"] === undefined && because(fields).includes("is not the primary"))
+        return mistake(`${text(call)} failed on a standby`, { ...fields, reason: TIMER_ON_STANDBY });
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${prefixOf(fields["request"])}${text(call)} failed, and no \`catch\` handles that`, fields);
@@ -364,6 +366,9 @@ const mistakeOrRoute = (sentence: string, fields: Fields): LogSummary =>
   typeof fields["route"] === "string"
     ? mistake(`${sentence} in the route`, { ...fields, place: fields["route"] })
     : mistake(sentence, fields);
+
+const TIMER_ON_STANDBY =
+  'each host runs the timers of the application. Start yours in pool.on("primary"), or use a job';
 
 const routeOf = ({ route }: Fields): string => (typeof route === "string" ? ` in the route at ${text(route)}` : "");
 

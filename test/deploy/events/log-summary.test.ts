@@ -15,6 +15,18 @@ const told: [string, string, string, string][] = [
     "host-b serves pool main in epoch 3 (order, takeover 41 ms)",
   ],
   [
+    "what to do about a timer that writes on a standby",
+    line({
+      level: 50,
+      msg: SLIP_FAILED,
+      call: "pool.write",
+      place: "/a/app.ts:6:1",
+      err: { message: "This host is not the primary of pool main" },
+    }),
+    "trouble",
+    'pool.write failed on a standby at /a/app.ts:6:1: each host runs the timers of the application. Start yours in pool.on("primary"), or use a job',
+  ],
+  [
     "a request that failed, with its path and place",
     line({
       level: 50,

@@ -51,6 +51,7 @@ const WAITS =
   "the code before goes on until a standby is ready with the new one. hotspare status shows why none is yet";
 const NOTICED_MS = 2000;
 const STILL_ENDS = `a host with earlier code has not ended yet, perhaps because of an open response. The new code waits for it, for ${HANDOVER_MS / 1000} s at most`;
+const STILL_SERVES = "the new code waits until the serving host has handed over, perhaps because a job still runs";
 const KEPT =
   "no standby could serve with this code and configuration, so the serving host goes on with the code before it";
 
@@ -153,7 +154,11 @@ export class AppRenewal {
     for (const host of serving) {
       // A later change makes all of them start once more.
       if (this.#changed !== null) return;
-      if (this.#start(host, "SIGTERM", afterMs)) await this.#untilOneIsReady([host]);
+      if (!this.#start(host, "SIGTERM", afterMs)) continue;
+      const { clock, serves, note } = this.#options;
+      const cancel = clock.after(NOTICED_MS, () => void (this.#isLeaving(host) && serves(host) && note(STILL_SERVES)));
+      await this.#untilOneIsReady([host]);
+      cancel();
     }
   }
 

@@ -162,6 +162,23 @@ test("the user learns why nothing happens while the only standby is offline", as
   expect(notes[1]).toContain("goes on until a standby is ready");
 });
 
+test("the user learns why nothing happens while the serving host waits for a job", async () => {
+  const notes: string[] = [];
+  const primary: WatchedHost = { pid: 1, renew: () => true };
+  const renewal = new AppRenewal({
+    clock: quickClock,
+    hosts: [primary],
+    serves: () => true,
+    unanswered: async () => [],
+    successors: async () => "ready",
+    note: (text) => notes.push(text),
+  });
+  renewal.changed("app.ts");
+  await until(() => notes.length === 2);
+  Object.assign(primary, { pid: null });
+  expect(notes[1]).toContain("perhaps because a job still runs");
+});
+
 test("a process waits for the next change as soon as the new code serves, and its host starts first then", async () => {
   const renewed: string[] = [];
   const host = (id: string): WatchedHost => {
