@@ -33,7 +33,7 @@ export interface LocalNodesOptions {
   /** Returns the ids of the hosts that serve only pools whose servers do not answer. */
   readonly unanswered: () => Promise<readonly string[]>;
   /** Returns whether a host could take over each pool with its present code. */
-  readonly successors: () => Promise<Successors>;
+  readonly successors: (among: readonly string[]) => Promise<Successors>;
   readonly haveStandbysNoCode: () => Promise<boolean>;
   readonly note: (text: string) => void;
   readonly onSummary: (news: LogSummary, node: LocalNode) => void;
@@ -54,7 +54,7 @@ export class LocalNodes {
   readonly #hosts: readonly LocalNode[];
   readonly #shown: ShownNews;
   /** The host that began to serve each pool last. */
-  readonly #primaries = new Map<string, LocalNode>();
+  readonly #primaries = new Map<string, { readonly node: LocalNode; readonly pid: number | null }>();
   readonly #renewal: AppRenewal;
   /** Ids of the nodes that have shown no life since `up` began. Proxies take them for dead. */
   readonly #starting = new Set<string>();
@@ -79,12 +79,12 @@ export class LocalNodes {
     this.#renewal = new AppRenewal({
       clock: options.clock,
       hosts: this.#hosts,
-      serves: (host) => [...this.#primaries.values()].some((primary) => primary === host),
+      serves: (host) => [...this.#primaries.values()].some(({ node }) => node === host),
       unanswered: async () => {
         const ids = await options.unanswered();
         return this.#hosts.filter(({ id }) => ids.includes(id));
       },
-      successors: options.successors,
+      successors: (among) => options.successors(this.#hosts.flatMap((host) => (among.includes(host) ? [host.id] : []))),
       haveStandbysNoCode: options.haveStandbysNoCode,
       // Standbys that end because all stop say nothing about the new code.
       note: (text) => void (this.#stopped === null && options.note(text)),
@@ -156,7 +156,7 @@ export class LocalNodes {
 
   /** A primary that stops hands its pools over, but must not choose a host that stops as well. */
   async #stopHosts(): Promise<void> {
-    const primaries = new Set(this.#primaries.values());
+    const primaries = new Set([...this.#primaries.values()].map(({ node }) => node));
     const standbys = this.#hosts.filter((node) => !primaries.has(node));
     await Promise.all(standbys.map((node) => node.stop(STOP_WAIT_MS)));
     const waitMs = STOP_WAIT_MS + longestTurnWaitMs(this.#primaries.size);
@@ -178,8 +178,9 @@ export class LocalNodes {
         const news = summarizeLine(line, id);
         // A host that waits at its start does not listen yet.
         if (kind === "proxy" || news?.text.includes(ONLY_STARTS) === false) this.#starting.delete(id);
+        if ((news?.follows ?? news?.serves) !== undefined) this.#forgetFormerPools(node);
         if (news?.serves !== undefined) {
-          this.#primaries.set(news.serves, node);
+          this.#primaries.set(news.serves, { node, pid: node.pid });
           this.#startOthers();
         }
         if (this.#options.isWatched && (news?.follows ?? news?.serves) !== undefined) this.#renewal.ready(node);
@@ -190,6 +191,12 @@ export class LocalNodes {
       ended: (end) => this.#noteEnd(node, end),
     });
     return node;
+  }
+
+  /** Nobody else may ever serve a pool of its former process: the pool may have been removed, or its code may be broken. */
+  #forgetFormerPools(host: LocalNode): void {
+    for (const [pool, { node, pid }] of this.#primaries)
+      if (node === host && pid !== host.pid && host.pid !== null) this.#primaries.delete(pool);
   }
 
   #noteEnd(node: LocalNode, { how, restartMs }: NodeEnd): void {

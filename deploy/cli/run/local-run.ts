@@ -93,7 +93,7 @@ class LocalRun {
           ? await findUnanswered(config, sockets.control, context.clock)
           : [],
       haveStandbysNoCode: () => haveStandbysNoCode(config, sockets.control, context.clock),
-      successors: async () => await findSuccessors(config, sockets.control, context.clock),
+      successors: async (among) => await findSuccessors(config, among, sockets.control, context.clock),
       note: (text) => this.#report.note(text),
       logs: this.#logs,
       program: context.program,

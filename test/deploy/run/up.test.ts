@@ -1,12 +1,13 @@
 /** `hotspare up` as real processes: the first minute of a new user, and a clean end. */
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
+import type { Status } from "../../../proxy/status/status-view.ts";
 import { until } from "../../until.ts";
 import { hotspare, type Shown } from "../console.ts";
 import { MAIN } from "../../program.ts";
@@ -284,6 +285,39 @@ test("up --watch leaves the old code serving if the new schema has an error", as
   }
   write("two", entry, { id: "u", sql: "create table u (id integer primary key)" });
   await until(async () => (await (await fetch(url("/"))).text()) === "two");
+});
+
+test("up --watch takes the primary of another pool for no successor, because it has the old code", async () => {
+  const app = join(base, "app.mjs");
+  const write = (answer: string, columns = ""): void => {
+    const schema = [{ id: "t", sql: `create table t (id integer primary key${columns})` }];
+    const routes = `export default async (app) => void app.get("/*", async () => "${answer}");`;
+    writeFileSync(app, `export const schema = ${JSON.stringify(schema)};\n${routes}\n`);
+  };
+  const answers = (): Promise<readonly string[]> =>
+    Promise.all(["/", "/other/"].map(async (path) => await (await fetch(url(path))).text()));
+  write("one");
+  const first = startUp("--port", String(port), "--app", app);
+  await first.ready();
+  await started.pop()?.end();
+  appendFileSync(first.config, `  - { id: other, app: "${app}", routes: [{ path: /other }] }\n`);
+  const up = startUp("--watch");
+  await up.ready();
+  const config = ["--config", up.config];
+  const primaries = async (): Promise<ReadonlySet<string | null>> => {
+    const { pools } = JSON.parse(await output("status", "--json", ...config)) as Status;
+    return new Set(pools.map(({ primary, standbys }) => (standbys.length === 2 ? primary : null)));
+  };
+  await until(async () => {
+    const found = await primaries();
+    if (found.size === 1 && !found.has(null)) await output("switchover", "--pool", "other", ...config);
+    return found.size === 2 && !found.has(null);
+  });
+  write("mistake", ", name text");
+  await until(() => up.says(/so the serving host goes on|could not open the pool/));
+  expect([up.says(/could not open the pool/), await answers()]).toEqual([false, ["one", "one"]]);
+  write("two");
+  await until(async () => (await answers()).every((answer) => answer === "two"));
 });
 
 test("up --watch starts the changed code as soon as a mistake in the configuration is repaired", async () => {

@@ -27,8 +27,8 @@ export interface AppRenewalOptions {
   readonly serves: (host: WatchedHost) => boolean;
   /** Returns the hosts that serve only pools whose servers do not answer. */
   readonly unanswered: () => Promise<readonly WatchedHost[]>;
-  /** Returns whether a host could take over each pool with its present code. */
-  readonly successors: () => Promise<Successors>;
+  /** Returns whether one of these hosts could take over each pool with its present code. */
+  readonly successors: (among: readonly WatchedHost[]) => Promise<Successors>;
   /** Returns whether a takeover is enough to start the new code. Default: it is not. */
   readonly haveStandbysNoCode?: () => Promise<boolean>;
   readonly note: (text: string) => void;
@@ -61,6 +61,8 @@ export class AppRenewal {
   readonly #offline = new Set<WatchedHost>();
   /** Processes that end so that others with the new code can start. */
   readonly #leaving = new Map<WatchedHost, number>();
+  /** The processes that ran when the code changed. The primary of one pool is a standby of another, and proves nothing there. */
+  #withOldCode = new Map<WatchedHost, number | null>();
   #changed: string | null = null;
   #isBusy = false;
   /** Whether a serving host still has the code before, because no standby could serve with the new one. */
@@ -79,7 +81,7 @@ export class AppRenewal {
     // Not while the user waits for the hosts, because it would slow them down.
     const { hosts, serves } = this.#options;
     if (hosts.every((one) => this.#ready.has(one)) || (serves(host) && this.#leaving.has(host))) this.#prepareNext();
-    if (this.#isUnfinished && !this.#isBusy && !serves(host)) void this.#finish(host);
+    if (this.#isUnfinished && !this.#isBusy && !serves(host) && this.#hasNewCode(host)) void this.#finish(host);
   }
 
   /** The host takes no part, so nobody should wait for it to start. */
@@ -122,6 +124,7 @@ export class AppRenewal {
     const { hosts, unanswered } = this.#options;
     await this.#untilHandedOver();
     const hasSpare = this.#hasSpare();
+    this.#withOldCode = new Map(hosts.map((host) => [host, host.pid]));
     this.#isUnfinished = true;
     // Their clients wait for the new code, and lose nothing.
     const urgent = (await unanswered()).filter((host) => this.#start(host, "SIGTERM"));
@@ -145,8 +148,8 @@ export class AppRenewal {
   }
 
   async #isTakeoverEnough(): Promise<boolean> {
-    const { haveStandbysNoCode, successors } = this.#options;
-    return this.#hasSpare() && (await haveStandbysNoCode?.()) === true && (await successors()) === "ready";
+    const { hosts, haveStandbysNoCode, successors } = this.#options;
+    return this.#hasSpare() && (await haveStandbysNoCode?.()) === true && (await successors(hosts)) === "ready";
   }
 
   async #renewServing(serving = this.#serving(this.#options.hosts), afterMs = 0): Promise<void> {
@@ -172,6 +175,10 @@ export class AppRenewal {
     const isRenewed = host.renew(signal, afterMs);
     if (isRenewed && pid !== null) this.#leaving.set(host, pid);
     return isRenewed;
+  }
+
+  #hasNewCode(host: WatchedHost): boolean {
+    return host.pid !== this.#withOldCode.get(host);
   }
 
   #isLeaving(host: WatchedHost): boolean {
@@ -213,7 +220,7 @@ export class AppRenewal {
   async #canOneServe(hosts: readonly WatchedHost[]): Promise<boolean> {
     const { clock, note, successors } = this.#options;
     while (this.#goesOn(hosts)) {
-      const found = await successors();
+      const found = await successors(this.#options.hosts.filter((host) => this.#hasNewCode(host)));
       if (found === "ready") return true;
       if (found === "never") break;
       await sleep(clock, LOOK_MS);

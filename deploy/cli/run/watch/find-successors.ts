@@ -53,8 +53,10 @@ export async function haveStandbysNoCode(
 const isUnanswered = ({ program }: Pick<PoolHealth, "program">): boolean =>
   program !== undefined && program.state !== "answers";
 
+/** @param among the ids of the hosts that count as successors */
 export async function findSuccessors(
   { hosts, vault }: Pick<Config, "hosts" | "vault">,
+  among: readonly string[],
   sockets: NodeSockets["control"],
   clock: Clock,
 ): Promise<Successors> {
@@ -66,10 +68,10 @@ export async function findSuccessors(
       hosts.map(({ control: address }) => askJson({ ...question, address }, ProbeBody)),
     );
     isComplete = answers.every(({ body }) => body !== null);
-    return answers.flatMap(
-      ({ body }) =>
-        body?.pools.map((pool) => ({ ...pool, isCurrent: body.vault?.ok === true && pool.lagMs <= maxLagMs })) ?? [],
-    );
+    return answers.flatMap(({ body }, at) => {
+      const pools = body?.pools.filter(({ serving }) => serving || among.includes(hosts[at]?.id ?? "")) ?? [];
+      return pools.map((pool) => ({ ...pool, isCurrent: body?.vault?.ok === true && pool.lagMs <= maxLagMs }));
+    });
   };
   const before = await ask();
   const reports = await ask();
