@@ -54,6 +54,6 @@ test("status, doctor and upgrade check name hosts with different code, until the
   await restart("host-b");
   await restart("host-a");
   expect(await nodes.output("doctor")).not.toContain("different code");
-  expect(await nodes.output("upgrade", "check")).toContain("there is nothing left to do");
+  await until(async () => (await nodes.output("upgrade", "check")).includes("there is nothing left to do"));
   await until(async () => !(await nodes.output("status")).includes("different code"));
 });

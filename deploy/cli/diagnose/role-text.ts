@@ -8,7 +8,16 @@ type Placed = Pick<HostStatus, "id" | "role" | "roles" | "offline">;
 type Decided = Pick<PoolStatus, "id" | "primary" | "exported" | "alone">;
 
 /** Returns `null` if the host has not reported. An older proxy reports only the role in the first pool. */
-export function roleText({ id, role, roles = {}, offline }: Placed, pools: readonly Decided[] = []): string | null {
+export function roleText(host: Placed, pools: readonly Decided[] = []): string | null {
+  const text = openRoles(host, pools);
+  const { roles, offline = null } = host;
+  if (text === null || roles === undefined || offline !== null) return text;
+  // A host reports a pool only when it begins to open it. Somebody who restarts one host after the other waits for the last one.
+  const closed = pools.filter((pool) => !Object.hasOwn(roles, pool.id) && !isKeptOut(pool));
+  return closed.length === 0 ? text : `${text}; ${closed.length} of ${pools.length} pools not open yet`;
+}
+
+function openRoles({ id, role, roles = {}, offline }: Placed, pools: readonly Decided[]): string | null {
   const wordOf = (name: string | undefined, found: string): string => {
     const pool = pools.find((one) => one.id === name);
     // A host without the vault cannot know yet that another one has taken over.

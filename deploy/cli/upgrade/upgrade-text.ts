@@ -107,6 +107,8 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   const differing = differingCode(shown.nodes.flatMap(({ id, pools }) => pools.map((pool) => ({ ...pool, host: id }))));
   if (steps.length === 0 && differing.length > 0)
     return `Hotspare itself is upgraded, but ${safeText(differing.join(", and "))}. To do: ${SAME_CODE_CURE}`;
+  if (steps.length === 0 && shown.plan.starting.length > 0)
+    return `Hotspare itself is upgraded. Restart no other host before ${shown.plan.starting.join(", ")} has opened all pools`;
   if (steps.length === 0) return "there is nothing left to do";
   const lines = steps.map((step, index) => `${index + 1}. ${stepText(step, shown)}`);
   const hasUpdates = steps.some((step) => step.type === "update");

@@ -661,11 +661,38 @@ describe("status", () => {
     ];
     const { out } = await status(configOf([await nobody()], ports));
     expect([...out.matchAll(/^host-\d +up +(.*?) {2,}/gm)].map(([, role]) => role)).toEqual([
-      "primary of main; standby",
-      "primary of sp; standby",
-      "standby",
-      "primary of 4 pools; standby",
+      "primary of main; standby; 4 of 6 pools not open yet",
+      "primary of sp; standby; 4 of 6 pools not open yet",
+      "standby; 4 of 6 pools not open yet",
+      "primary of 4 pools; standby; 1 of 6 pools not open yet",
     ]);
+  });
+
+  test("says how many pools a host that has just started still lacks", async () => {
+    const { hosts, pools } = view() as { readonly hosts: readonly object[]; readonly pools: readonly object[] };
+    const all = ["main", "a", "b"].map((id) => ({ ...pools[0], id }));
+    const opening = [{ ...hosts[0], role: "standby", roles: { main: "standby" } }];
+    const { out } = await status(configOf([await proxy({}, { pools: all, hosts: opening })], [1]));
+    expect(out).toMatch(/^host-1 +up +standby; 2 of 3 pools not open yet /m);
+  });
+
+  test("does not take an address that moves between two answers for one with two holders", async () => {
+    const heldBy = (self: string, holder: string): object =>
+      view({}, { self, addresses: [{ ip: "10.0.0.9/24", on: "eth0", pool: null, holder, problem: null }] });
+    const claimants = async (...holders: readonly string[]): Promise<unknown> => {
+      let asked = 0;
+      const first = await listener({
+        get "/api/v1/status"() {
+          return heldBy("proxy-1", holders[asked++] ?? "proxy-1");
+        },
+      });
+      const second = await listener({ "/api/v1/status": heldBy("proxy-2", "proxy-2") });
+      const { out } = await status(configOf([first, second], [1]), "--json");
+      return (JSON.parse(out) as { readonly addresses: readonly { readonly claimants: unknown }[] }).addresses[0]
+        ?.claimants;
+    };
+    expect(await claimants("proxy-1", "proxy-2")).toEqual(["proxy-2"]);
+    expect(await claimants("proxy-1", "proxy-1")).toEqual(["proxy-1", "proxy-2"]);
   });
 
   test("tells the two releases apart that call themselves 0.1.0, by what proxies and hosts report", async () => {
