@@ -31,6 +31,9 @@ export function rivalText({ proxy, hardware, other }: AddressRival): string {
   return `another machine uses it besides ${proxy}, ${which}`;
 }
 
+export const isDisputed = ({ holder, claimants, doubted }: ClusterAddress): boolean =>
+  holder !== null && (claimants.length > 1 || doubted.length > 0);
+
 /** What one proxy says. */
 interface Told {
   readonly self?: string;

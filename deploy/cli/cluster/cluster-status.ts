@@ -7,7 +7,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import type { NodeSockets } from "../../../shared/net/sockets.ts";
 import { releaseName } from "../../../shared/wire/release-name.ts";
-import { clusterAddresses, type ClusterAddress } from "../../../proxy/status/address-view.ts";
+import { clusterAddresses, isDisputed, type ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { askedAddresses, metricsOf } from "./asked-addresses.ts";
 import { askJson } from "./ask-json.ts";
 import { differenceText, heardView, mergedView } from "./merged-view.ts";
@@ -89,8 +89,14 @@ const TIMEOUT_MS = 2000;
 /** What older proxies do not say. */
 const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPools: [], differingCode: [] };
 
-/** Takes at most about three times the time-out of one request. */
+/** Takes at most about three times the time-out of one request, and twice that if proxies disagree about an address. */
 export async function clusterStatus(config: Config, asking: StatusQuery): Promise<ClusterStatus> {
+  const status = await statusOnce(config, asking);
+  // The proxies answer at different moments, between which an address may have moved.
+  return status.addresses.some(isDisputed) ? await statusOnce(config, asking) : status;
+}
+
+async function statusOnce(config: Config, asking: StatusQuery): Promise<ClusterStatus> {
   const answers = await Promise.all(
     dialledProxies(config).map(async ({ id, admin }) => ({ id, ...(await askProxy(config, { id, admin }, asking)) })),
   );
@@ -106,7 +112,7 @@ export async function clusterStatus(config: Config, asking: StatusQuery): Promis
     mergedView(asked.flatMap(({ id, view }) => (view === null ? [] : [{ id, view }]))) ??
     (await viewOfHosts(config, asking));
   const { present, ...expected } = await expectedHash(config, chosen, asking);
-  if (hasOtherProxies(config, present)) return await clusterStatus(present, asking);
+  if (hasOtherProxies(config, present)) return await statusOnce(present, asking);
   const { sockets, clock } = asking;
   const addresses = await askedAddresses(config, clusterAddresses(chosen, views), { sockets: sockets.control, clock });
   // These three are true only of the proxy that was chosen.

@@ -1,6 +1,6 @@
 /** A floating address that no proxy has, one that a machine could not take over, and one that is used twice. Pure. */
 import { addressAdvice, rivalAdvice } from "../address-advice.ts";
-import { rivalText, SAID_THERE, type AddressRival, type ClusterAddress } from "../address-view.ts";
+import { isDisputed, rivalText, SAID_THERE, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, warning, type FindingLine } from "./finding-line.ts";
 import type { Around, JudgedView } from "./judged-view.ts";
@@ -32,8 +32,9 @@ function oldHelper(proxy: string): Finding {
 }
 
 /** Only a command can see this, because it asks several proxies. */
-function disputed({ ip, holder, claimants, doubted }: ClusterAddress): readonly Finding[] {
-  if (holder === null || (claimants.length < 2 && doubted.length === 0)) return [];
+function disputed(address: ClusterAddress): readonly Finding[] {
+  if (!isDisputed(address)) return [];
+  const { ip, holder, claimants, doubted } = address;
   const text =
     claimants.length > 1
       ? `several proxies have ${ip} at the same time, because they do not hear one another: ${claimants.join(", ")}`
@@ -44,7 +45,7 @@ function disputed({ ip, holder, claimants, doubted }: ClusterAddress): readonly 
 
 /** Gossip arrives and beats do not. A proxy with another configuration may not know of any address yet. */
 function withoutBeats(addresses: JudgedView["addresses"], proxies: JudgedView["proxies"]): readonly Finding[] {
-  if (addresses.some((address) => disputed(address).length > 0)) return [];
+  if (addresses.some((address) => isDisputed(address))) return [];
   return (addresses[0]?.unheard ?? []).flatMap(({ by, of }) => {
     const own = proxies.find(({ id }) => id === by);
     const living = proxies.filter(
