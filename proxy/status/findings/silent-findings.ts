@@ -28,12 +28,19 @@ export function silentProxies(
   const [refusing, silent] = [unheard.filter(isRefusing), unheard.filter((proxy) => !isRefusing(proxy))];
   const refused = refusing.length === 0 ? [] : [refusedBy(refusing, self)];
   if (silent.length === 0) return refused;
+  // On a busy machine a suspicion often ends within a second.
+  const late = silent.filter(({ health }) => health === "suspect");
+  const wait = step(`Wait some seconds, because ${namesOf(late)} may only be busy.`, "", "hotspare status");
+  const starts = silent
+    .filter((proxy) => !late.includes(proxy))
+    .map(({ id }) => step(`Start ${id}.`, "On its machine:", startCommand("proxy", id)));
   return [
     ...refused,
     warn(
       `${namesOf(silent)} ${silent.length === 1 ? "does" : "do"} not answer.`,
-      `Clients that use it get no connection.${isMinority(proxies) ? " Takeovers take some seconds longer, because a standby has to vote in its place." : ""}`,
-      ...silent.map(({ id }) => step(`Start ${id}.`, "On its machine:", startCommand("proxy", id))),
+      `Clients that use it ${starts.length === 0 ? "may get" : "get"} no connection.${isMinority(proxies) ? " Takeovers take some seconds longer, because a standby has to vote in its place." : ""}`,
+      ...starts,
+      ...(late.length === 0 ? [] : [wait]),
     ),
   ];
 }

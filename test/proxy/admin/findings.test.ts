@@ -724,3 +724,13 @@ test("a proxy that the others refuse does not suspect the network", () => {
   const proxies = [{ id: "proxy-1", health: "up" as const, reason: null }, ...others];
   expect(asSeen("No host serves.", { self: "proxy-1", proxies })).toMatch(/^proxy-1 exchanges no messages with/);
 });
+
+test.each([
+  ["suspect", "hotspare status"],
+  ["down", expect.stringContaining("proxy-9")],
+])("the page asks for the start of a proxy only when it is down: %s", (health, command: unknown) => {
+  const status = statusOf(followed());
+  const other = { ...status.proxies[0], id: "proxy-9", health };
+  const found = findings({ ...status, proxies: [...status.proxies, other] } as typeof status);
+  expect(found.find(({ headline }) => headline.includes("proxy-9"))?.steps).toMatchObject([{ command }]);
+});
