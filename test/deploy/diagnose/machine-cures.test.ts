@@ -8,7 +8,7 @@ import { chmodSync, globSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from "vitest";
-import type { Status } from "../../../proxy/status/status-view.ts";
+import type { View } from "../../../proxy/status/status-view.ts";
 import { Authority } from "../../certificates.ts";
 import { Lan, whyNoLan } from "../../cluster/lan.ts";
 import { Nodes, ON_LOOPBACK } from "../../cluster/nodes.ts";
@@ -337,7 +337,7 @@ test.skipIf(whyNoLan() !== null)(
       return new Promise((resolve) => execFile(program, [...rest, "--config", nodes.config], (_, out) => resolve(out)));
     };
     const primary = async (machine: string): Promise<string | null | undefined> =>
-      (JSON.parse(await on(machine, "status", "--json")) as Status).pools[0]?.primary;
+      (JSON.parse(await on(machine, "status", "--json")) as View).pools[0]?.primary;
     nodes.startAll();
     doctor = () => on("m1", "doctor", "--json");
     await content();

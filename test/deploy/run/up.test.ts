@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
-import type { Status } from "../../../proxy/status/status-view.ts";
+import type { View } from "../../../proxy/status/status-view.ts";
 import { until } from "../../until.ts";
 import { hotspare, type Shown } from "../console.ts";
 import { MAIN } from "../../program.ts";
@@ -305,7 +305,7 @@ test("up --watch takes the primary of another pool for no successor, because it 
   await up.ready();
   const config = ["--config", up.config];
   const primaries = async (): Promise<ReadonlySet<string | null>> => {
-    const { pools } = JSON.parse(await output("status", "--json", ...config)) as Status;
+    const { pools } = JSON.parse(await output("status", "--json", ...config)) as View;
     return new Set(pools.map(({ primary, standbys }) => (standbys.length === 2 ? primary : null)));
   };
   await until(async () => {

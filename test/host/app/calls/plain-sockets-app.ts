@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import type { FastifyInstance } from "fastify";
 import { WebSocketServer } from "ws";
 
+// oxlint-disable-next-line import/no-default-export -- an application is the default export of its module
 export default function plainSockets(app: FastifyInstance): void {
   app.post("/first", () => "ok");
   new WebSocketServer({ server: app.server }).on("connection", (socket, { url }) => {

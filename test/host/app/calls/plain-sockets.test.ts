@@ -20,7 +20,7 @@ it.each(["/sync", "/async"])("a listener of ws that fails ends no host, and the 
   for (const message of ["no JSON", "7"]) socket.send(message);
   expect(String((await once(socket, "message"))[0])).toBe("7");
   await until(() => logged.some(({ err }) => err !== undefined));
-  expect(logged.find(({ err }) => err !== undefined)?.place).toContain("plain-sockets-app.ts:9:");
+  expect(logged.find(({ err }) => err !== undefined)?.place).toContain("plain-sockets-app.ts:10:");
   socket.close();
 });
 
