@@ -36,5 +36,9 @@ const sharedPort = (config: Config, key: string, address: Address, listen: Addre
 const covers = (one: Address, other: Address): boolean =>
   isWildcard(one) && (one.host === "::" || !other.host.includes(":"));
 
-const invalid = ({ file }: Config, key: string, found: Address, accepted: string): HotspareError =>
-  new HotspareError("HS_CONFIG_INVALID", { file, line: 0, key, found: formatAddress(found), accepted });
+/** A configuration that was read no longer knows its lines, so the message has none. */
+function invalid({ file }: Config, key: string, address: Address, accepted: string): HotspareError {
+  const found = formatAddress(address);
+  const message = `${file}: ${key}: found ${found}, expected ${accepted}`;
+  return new HotspareError("HS_CONFIG_INVALID", { file, line: 0, key, found, accepted }, { message });
+}

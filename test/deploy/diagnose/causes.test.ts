@@ -607,3 +607,11 @@ test("a vault that does not answer while two disks of its members are full is no
   expect(cures).toContainEqual(expect.stringContaining("free some space"));
   expect(cures).not.toContainEqual(expect.stringContaining("network"));
 });
+
+test("the doctor does not call a configuration valid with which a proxy cannot start, and invents no line", () => {
+  const { config } = facts();
+  const proxies = config.proxies.map((proxy) => ({ ...proxy, admin: { ...proxy.admin, host: "10.0.0.11" } }));
+  const texts = diagnose(facts({ config: { ...config, proxies } })).map(({ text }) => text);
+  expect(texts).toContainEqual(expect.stringContaining(`could not start: ${config.file}: proxies[].admin: found 10.`));
+  expect(texts).not.toContainEqual(expect.stringContaining(`${config.file} is valid`));
+});

@@ -45,7 +45,7 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   return [
     ...obstacles,
     ...(switching === null ? [] : [{ ...switching, mend: `${caution}${switching.mend}` }]),
-    ...(mayRestart ? copies(facts).map(careful) : []),
+    ...(mayRestart ? copies(facts).map(careful) : []).filter(({ level }) => level !== "ok" || obstacles.length === 0),
     ...unwrittenLists(facts),
     ...undeletedNodes(facts),
     ...forgottenPools(facts),
