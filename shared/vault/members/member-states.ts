@@ -190,7 +190,7 @@ const DISTRUST: readonly (readonly [RegExp, Distrust])[] = [
 
 function consequence(votes: number, full: number): string {
   if (votes < MAJORITY) return "Writes wait until two vote";
-  if (votes - full < MAJORITY) return "Writes are refused until two have room";
+  if (votes - full < MAJORITY) return "Writes are refused until two have room, and one that has begun may wait";
   return `If another one is lost, writes ${full > 0 ? "are refused" : "wait"}`;
 }
 
