@@ -39,11 +39,14 @@ const SERVER_ERROR = 500;
 /** Quoted, or up to the next space; not the middle of an address or of a relative name. */
 const ABSOLUTE_PATHS = /(?<=(['"`]))\/[^'"`]*(?=\1)|(?<![\w.:/<…-])\/[^\s'"`,;:)]+/g;
 
+/** What `accessProblem` adds for operators: users, modes and a command. */
+const OWNERS = /(?:\. )?… belongs to .* with mode \d+, .*/s;
+
 const withoutPaths = (details: ErrorDetails): ErrorDetails =>
   Object.fromEntries(
     Object.entries(details).map(([key, value]) => {
       if (typeof value !== "string") return [key, value];
-      return [key, key === "directory" ? "…" : value.replace(ABSOLUTE_PATHS, "…")];
+      return [key, key === "directory" ? "…" : value.replace(ABSOLUTE_PATHS, "…").replace(OWNERS, "")];
     }),
   );
 

@@ -2,8 +2,10 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { HotspareError } from "../../../shared/errors.ts";
 import { accessProblem, CURE } from "../../../shared/vault/access-problem.ts";
 import { dataFailure } from "../../../shared/vault/data-failure.ts";
+import { problemOf } from "../../../shared/wire/problem.ts";
 
 const NODE = { uid: 12_345, gids: [23_456] };
 let top = "";
@@ -40,6 +42,17 @@ describe.skipIf(process.geteuid?.() !== 0)("the reason why a node may not use it
         );
     },
   );
+
+  it("a client learns nothing of users and modes", () => {
+    chownSync(data, 0, 0);
+    const reason = `permission denied. ${accessProblem(data, { user: NODE })}`;
+    expect(
+      problemOf(new HotspareError("HS_VAULT_UNWRITABLE", { action: "write to", directory: data, reason })),
+    ).toMatchObject({
+      detail: "Cannot write to the vault in …: permission denied",
+      details: { reason: "permission denied" },
+    });
+  });
 
   it("a data folder behind one that systemd hides gets no advice to open that", () => {
     chmodSync(top, 0);
