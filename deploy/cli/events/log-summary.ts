@@ -368,7 +368,7 @@ const mistakeOrRoute = (sentence: string, fields: Fields): LogSummary =>
     : mistake(sentence, fields);
 
 const TIMER_ON_STANDBY =
-  'each host runs the timers of the application. Start yours in pool.on("primary"), or use a job';
+  'each host runs the timers of the application. Start yours on the event "primary" and stop it on "standby" (pool.on), or use a job';
 
 const routeOf = ({ route }: Fields): string => (typeof route === "string" ? ` in the route at ${text(route)}` : "");
 

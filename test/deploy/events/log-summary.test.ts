@@ -24,7 +24,7 @@ const told: [string, string, string, string][] = [
       err: { message: "This host is not the primary of pool main" },
     }),
     "trouble",
-    'pool.write failed on a standby at /a/app.ts:6:1: each host runs the timers of the application. Start yours in pool.on("primary"), or use a job',
+    'pool.write failed on a standby at /a/app.ts:6:1: each host runs the timers of the application. Start yours on the event "primary" and stop it on "standby" (pool.on), or use a job',
   ],
   [
     "a request that failed, with its path and place",
