@@ -193,7 +193,7 @@ export class LocalNodes {
     return node;
   }
 
-  /** Nobody else may ever serve a pool of its former process: the pool may have been removed, or its code may be broken. */
+  /** Forgets the pools that a former process of the host served. No new primary replaces the entry of a removed or broken pool. */
   #forgetFormerPools(host: LocalNode): void {
     for (const [pool, { node, pid }] of this.#primaries)
       if (node === host && pid !== host.pid && host.pid !== null) this.#primaries.delete(pool);

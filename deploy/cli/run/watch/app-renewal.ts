@@ -62,7 +62,7 @@ export class AppRenewal {
   readonly #offline = new Set<WatchedHost>();
   /** Processes that end so that others with the new code can start. */
   readonly #leaving = new Map<WatchedHost, number>();
-  /** The processes that ran when the code changed. The primary of one pool is a standby of another, and proves nothing there. */
+  /** The processes that ran when the code changed. Such a process may be a standby of another pool, but it has not tried the new code. */
   #withOldCode = new Map<WatchedHost, number | null>();
   #changed: string | null = null;
   #isBusy = false;
