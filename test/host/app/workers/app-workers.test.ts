@@ -9,6 +9,7 @@ import { pino } from "pino";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { serve } from "../../../../host/api/serve.ts";
 import type { Service } from "../../../../host/api/service.ts";
+import { OBJECT_IN_TEXT } from "../../../../host/app/calls/slip-log.ts";
 import type { WorkersConfig } from "../../../../shared/config/settings/config.ts";
 import { startWorker } from "../../../../host/app/workers/worker-process.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
@@ -118,8 +119,8 @@ it("a worker gets the same answers from the pool as the application, exactly onc
   expect(logged.filter(({ msg }) => msg.includes("too few values"))).toEqual([
     expect.objectContaining({ reason: "0 of 1 values", place: expect.stringMatching(/asking-worker\.ts:\d+/) }),
   ]);
-  await until(() => logged.some(({ msg }) => msg.includes("that is no text")), PATIENCE);
-  expect(logged.filter(({ msg }) => msg.includes("that is no text"))).toMatchObject([
+  await until(() => logged.some(({ msg }) => msg === OBJECT_IN_TEXT), PATIENCE);
+  expect(logged.filter(({ msg }) => msg === OBJECT_IN_TEXT)).toMatchObject([
     { reason: expect.stringContaining("[object Promise]"), place: expect.stringMatching(/asking-worker\.ts:\d+/) },
   ]);
 });
