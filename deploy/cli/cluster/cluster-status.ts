@@ -2,6 +2,7 @@
  * Collects the state of a cluster from its nodes: from the proxies' admin addresses, or, if no proxy answers, from the
  * hosts. Names each silent node with the reason. Never hangs or throws.
  */
+import { shownState } from "../../../proxy/status/findings/pool-findings.ts";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
@@ -71,8 +72,8 @@ export interface ClusterStatus extends Omit<View, "proxies" | "addresses" | "sel
 }
 
 /** Returns whether the pool is served and accepts writes, or is exported and should not be served. */
-export const isAsWanted = ({ state, exported = null }: Pick<PoolStatus, "state" | "exported">): boolean =>
-  state === "serving" || (exported !== null && !isSealedByCopy(exported));
+export const isAsWanted = ({ exported = null, ...pool }: Pick<PoolStatus, "state" | "exported" | "program">): boolean =>
+  shownState(pool) === "serving" || (exported !== null && !isSealedByCopy(exported));
 
 /** The means to ask the nodes. */
 export interface StatusQuery {

@@ -20,7 +20,7 @@ import { silentOn } from "../../../proxy/status/findings/address-findings.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { clusterFindings } from "../../../proxy/status/findings/cluster-findings.ts";
-import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
+import { onlyAtText, shownState } from "../../../proxy/status/findings/pool-findings.ts";
 
 export interface StatusLook {
   readonly colours: boolean;
@@ -99,7 +99,7 @@ function poolTable({ pools, hosts, proxies }: ClusterStatus, { colours, config }
   const { green, red } = createColors(colours);
   const rows = pools.map((pool) => [
     pool.id,
-    (isAsWanted(pool) ? green : red)(pool.state),
+    (isAsWanted(pool) ? green : red)(shownState(pool)),
     // No host has said yet in which epoch it is.
     pool.epoch === 0 ? null : pool.epoch,
     pool.state === "unknown" ? null : (pool.primary ?? "none"),

@@ -26,7 +26,7 @@ import { withClient } from "../cluster/with-client.ts";
 import { isServedElsewhere } from "../../../proxy/status/findings/reach-findings.ts";
 import { isShutOut } from "../../../proxy/status/proxy-status.ts";
 import { mayBeCutOff } from "../../../proxy/status/findings/judged-view.ts";
-import { onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
+import { awaitsProgram, onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
@@ -136,9 +136,8 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
   const elsewhere = isServedElsewhere(unserved, view)
     ? "that holds only for this machine's proxy, which cannot reach the primary. Other proxies serve it"
     : null;
-  const reason = [`its state is ${state}`, elsewhere ?? trouble, onlyAtText(unserved)]
-    .filter((text) => text !== null)
-    .join(": ");
+  const what = awaitsProgram(unserved) ? "its program still starts" : `its state is ${state}`;
+  const reason = [what, elsewhere ?? trouble, onlyAtText(unserved)].filter((text) => text !== null).join(": ");
   const isRefused = status.proxies.some((proxy) => proxy.reason?.startsWith(NO_GOSSIP));
   const doubt = mayBeCutOff(status) ? `. ${isRefused ? REFUSED : CUT_OFF}` : "";
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason: `${reason}${doubt}` });

@@ -11,6 +11,7 @@ import { addressTable } from "./address-table.ts";
 import { backupTable } from "./backup-table.ts";
 import type { Finding } from "../../status/findings/finding.ts";
 import { findings } from "../../status/findings/findings.ts";
+import { shownState } from "../../status/findings/pool-findings.ts";
 import { asSeen } from "../../status/findings/judged-view.ts";
 import { isActive, type Around } from "../../status/findings/judged-view.ts";
 import { happenings, type Happening, type PastOperation } from "./happenings.ts";
@@ -158,6 +159,7 @@ const stepList = ({ steps }: Finding, actions: string | null): Html =>
 const STATES: Readonly<Record<string, Mark>> = {
   serving: "ok",
   "taking-over": "moving",
+  starting: "moving",
   waiting: "bad",
   "vault-unavailable": "bad",
   "read-only": "bad",
@@ -215,7 +217,8 @@ function poolTable(served: Served, actions: string | null): Html {
   const active = pools.filter(isActive).toSorted((a, b) => rankOf(a) - rankOf(b) || BY_NAME.compare(a.id, b.id));
   const isMany = active.length > UNFOLDED;
   const rows = active.map((pool, at) => {
-    const { id, state, primary, next, preferred, standbys, parked, epoch, trouble, alone, jobs, program } = pool;
+    const { id, primary, next, preferred, standbys, parked, epoch, trouble, alone, jobs, program } = pool;
+    const state = shownState(pool);
     const since = servedFor(pool, served);
     const lags = standbys.map(({ lagMs }) => lagMs).filter(isKnownLag);
     const remarks = [

@@ -18,6 +18,7 @@ import {
   failing,
   refusingWrites,
   sealedByCopy,
+  startingPrograms,
   takingOver,
   unserved,
   vaultAway,
@@ -46,7 +47,7 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
   // A machine that is cut off cannot tell which proxies run, and who has an address.
   const cutOff = unheardPrimaries(view);
   const reach = Map.groupBy(partlyReached(view).map(withEvents), ({ tone }) => tone);
-  const [lost, moving] = [lostFindings(view), takingOver(view).map(withEvents)];
+  const [lost, moving] = [lostFindings(view), [...takingOver(view).map(withEvents), ...startingPrograms(view)]];
   const rest = [
     ...rejections,
     ...(moving.length > 0 ? [] : lost),

@@ -121,6 +121,24 @@ function stillStarting(id: string, primary: string | null, why: string): Finding
   };
 }
 
+/** A shorter start is part of each takeover. */
+const NOTICED_START_MS = 2000;
+
+/** Whether the pool has a primary, and its requests wait there for the start of the program. */
+export const awaitsProgram = ({ state, program = null }: Pick<PoolStatus, "state" | "program">): boolean =>
+  state === "serving" && program?.state === "starts" && (program.forMs ?? 0) >= NOTICED_START_MS;
+
+/** Returns the state for people. For scripts and metrics such a pool stays `serving`, as it was in earlier versions. */
+export const shownState = (pool: Pick<PoolStatus, "state" | "program">): string =>
+  awaitsProgram(pool) ? "starting" : pool.state;
+
+export function startingPrograms({ pools }: JudgedView): readonly Finding[] {
+  const starting = pools.filter(awaitsProgram);
+  if (starting.length === 0) return [];
+  const detail = "Requests wait until it answers. The log of its host has its output.";
+  return [{ tone: "moving", headline: `The program of ${namesOf(starting)} starts.`, detail, steps: [] }];
+}
+
 /** The rest of an error's text is advice for the machine where it occurred. */
 const firstSentence = (text: string | null | undefined): string =>
   text ? `${text.split(/\. (?=[A-Z])/, 1)[0]?.replace(/\.$/, "") ?? ""}.` : "";

@@ -648,6 +648,20 @@ describe("status", () => {
     }
   });
 
+  test.each([
+    [1000, 0, /^main +serving /m],
+    [12_000, 69, /^main +starting .*has been starting for 12 s/m],
+  ])("after %i ms of a program's start ends with %i, because requests wait", async (forMs, exit, row) => {
+    const serving = { pool: "main", role: "primary", serving: true, epoch: 1, slot: 9, lagMs: 0, alarm: null };
+    const program = { state: "starts", forMs } as const;
+    const host = await listener({ "/health": { host: "host-1", version: "0.1.0", pools: [{ ...serving, program }] } });
+    for (const from of [await nobody(), await proxy({ program })]) {
+      const { code, out } = await status(configOf([from], [host]));
+      expect(code).toBe(exit);
+      expect(out).toMatch(row);
+    }
+  });
+
   test("names the pools that a host serves, whichever is the first in the configuration", async () => {
     const well = { epoch: 1, slot: 9, lagMs: 0, alarm: null };
     const pool = (id: string, role: string) => ({ pool: id, role, serving: role === "primary", ...well });

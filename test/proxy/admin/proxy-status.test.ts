@@ -114,6 +114,7 @@ test("the status says that a program still starts, although its pool counts as s
   world.after(100).heard(A, { ...known, pools: known.pools.map((pool) => ({ ...pool, program })) });
   const status = statusOf(world, RULES)(world.nowMs);
   expect(pageOf(status)).toContain("its program has been starting for 12 s");
+  expect(pageOf(status)).toContain("The program of main starts.");
 });
 
 test("the status shows a hanging pool thread at its host until the thread ticks again or the host is down", async () => {
