@@ -44,6 +44,7 @@ test("status, doctor and upgrade check name hosts with different code, until the
   const advice = async (): Promise<string> => (await nodes.output("doctor")).replaceAll(/\s+/g, " ");
   expect(await advice()).not.toContain("different code");
   expect(await advice()).toMatch(/only the code that runs in host-a suits pool main.* put the former files back there/);
+  expect(await nodes.output("upgrade", "check")).toContain("only the code that runs in host-a suits pool main");
   deploy("v1");
   await until(async () => !(await advice()).includes("only the code that runs"));
   await until(async () => /host-b still runs the code from before .* only restart it/.test(await advice()));

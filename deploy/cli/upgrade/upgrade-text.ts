@@ -3,7 +3,7 @@ import { createColors } from "picocolors";
 import { rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
-import { differingCode, SAME_CODE_CURE } from "../../../proxy/status/differing-code.ts";
+import { cureOfCode, differingCode, isLastCode, SAME_CODE_CURE } from "../../../proxy/status/differing-code.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { FORMATS } from "./format-table.ts";
@@ -29,6 +29,7 @@ export function upgradeText(shown: UpgradeShown, { colours }: { readonly colours
     nodeTable(shown),
     poolTable(shown),
     formatTable(),
+    ...lastCodeLines(shown).map(yellow),
     ...(plan.steps.length === 0 && obstacles.length > 0 ? [] : [stepLines(plan.steps, shown)]),
     ...(obstacles.length === 0 ? [] : [["obstacles:", ...obstacles].join("\n")]),
   ].join("\n\n");
@@ -97,6 +98,15 @@ const formatTable = (): string =>
     FORMATS.map(({ name, reads, raised }) => [name, rangeOf(reads), raised]),
   );
 
+const codeOf = ({ nodes }: UpgradeShown): readonly string[] =>
+  differingCode(nodes.flatMap(({ id, pools }) => pools.map((pool) => ({ ...pool, host: id }))));
+
+/** Each step restarts a host, so this warning comes before them. */
+const lastCodeLines = (shown: UpgradeShown): readonly string[] =>
+  codeOf(shown)
+    .filter(isLastCode)
+    .map((text) => `${safeText(text)}. To do: ${cureOfCode(text)}`);
+
 function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   const isUntried = shown.nodes.some(({ pools }) => pools.some(({ untried }) => untried !== undefined));
   if (steps.length === 0 && isUntried)
@@ -104,7 +114,7 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   const unfit = shown.nodes.filter(({ pools }) => pools.some(isUnfit)).map(({ id }) => id);
   if (steps.length === 0 && unfit.length > 0)
     return `Hotspare itself is upgraded, but ${unfit.join(", ")} cannot take over: hotspare doctor says what to do`;
-  const differing = differingCode(shown.nodes.flatMap(({ id, pools }) => pools.map((pool) => ({ ...pool, host: id }))));
+  const differing = codeOf(shown);
   if (steps.length === 0 && differing.length > 0)
     return `Hotspare itself is upgraded, but ${safeText(differing.join(", and "))}. To do: ${SAME_CODE_CURE}`;
   if (steps.length === 0 && shown.plan.starting.length > 0)
