@@ -132,10 +132,13 @@ export class AppRenewal {
     if (urgent.length > 0) await this.#untilOneIsReady(urgent);
     else if (await this.#isTakeoverEnough()) return await this.#renewServing(undefined, SERVER_FIRST_MS);
     const left = hosts.filter((host) => !urgent.includes(host) && !(hasSpare && this.#isLeaving(host)));
-    const serving = this.#serving(left);
+    const serving = [...this.#serving(left)];
     const rankOf = (host: WatchedHost): number => (this.#offline.has(host) ? -1 : Number(host.isPrepared === true));
     const others = left.filter((host) => !serving.includes(host)).toSorted((a, b) => rankOf(b) - rankOf(a));
     const renewed = others.filter((host, at) => this.#start(host, "SIGKILL", at === 0 ? 0 : OTHERS_AFTER_MS));
+    // If each host serves a pool, one hands its pools to the others, and tries the new code as their standby.
+    if (renewed.length === 0 && urgent.length === 0 && serving.length > 1)
+      renewed.push(...serving.splice(0, 1).filter((host) => this.#start(host, "SIGTERM")));
     if (renewed.length > 0 && serving.length > 0) {
       const cancel = this.#options.clock.after(SLOW_MS, () => this.#options.note(WAITS));
       await this.#untilOneIsReady(renewed);

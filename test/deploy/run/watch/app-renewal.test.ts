@@ -119,6 +119,36 @@ test("the user learns that the old code goes on, if the only standby ends while 
   expect(notes[1]).toContain("so the serving host goes on");
 });
 
+test.each([
+  ["never", ["first SIGTERM"]],
+  ["ready", ["first SIGTERM", "second SIGTERM"]],
+] as const)("one host tries the new code first if each serves a pool: %s", async (found, expected) => {
+  const renewed: string[] = [];
+  const notes: string[] = [];
+  const host = (id: string): WatchedHost => {
+    const self: WatchedHost = {
+      pid: 1,
+      renew: (signal) => {
+        Object.assign(self, { pid: 2 });
+        queueMicrotask(() => renewal.ready(self));
+        return renewed.push(`${id} ${signal}`) > 0;
+      },
+    };
+    return self;
+  };
+  const renewal = new AppRenewal({
+    clock: systemClock,
+    hosts: [host("first"), host("second")],
+    serves: ({ pid }) => pid === 1,
+    unanswered: async () => [],
+    successors: async () => found,
+    note: (text) => notes.push(text),
+  });
+  renewal.changed("app.ts");
+  await until(() => renewed.length === 2 || notes.length === 2);
+  expect(renewed).toEqual(expected);
+});
+
 test("the last words of a killed standby do not count for its next process", async () => {
   const renewed: string[] = [];
   const host = (id: string): WatchedHost => ({ pid: 1, renew: (signal) => renewed.push(`${id} ${signal}`) > 0 });
