@@ -16,6 +16,7 @@ import {
   type Order,
 } from "../cluster/operation.ts";
 import type { PoolOption } from "../terminal/command.ts";
+import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { lagText } from "../terminal/lag-text.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { Spinner } from "../terminal/spinner.ts";
@@ -50,7 +51,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     requireTried(order.snapshot, { pool, to: order.options.to ?? null }, successor);
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
     const refused = refusedWrites(order.snapshot, pool);
-    const pause = refused === null ? `writes would wait for about ${pauseMs} ms` : stillRefusedText(refused);
+    const pause = refused === null ? `writes would wait for about ${pauseText(pauseMs)}` : stillRefusedText(refused);
     const hooks = config.hooks.some(
       ({ on, pools }) => on.includes("before-handover") && (pools?.includes(pool) ?? true),
     );
@@ -67,7 +68,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       effects: [
         `${from} publishes its last commit and steps down. ${successor} serves.`,
         refused === null
-          ? `Writes wait for about ${Math.round(pauseMs)} ms. ${late ?? "No request fails"}.`
+          ? `Writes wait for about ${pauseText(pauseMs)}. ${late ?? "No request fails"}.`
           : `No request waits for long, but ${stillRefusedText(refused)}.`,
       ],
       button: `Switch over to ${successor}`,
@@ -117,3 +118,6 @@ async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly 
   const handover = handOverPool(client, snapshot, { pool, to, cause: causeOf(order, "switchover"), dryRun });
   return { pool, ...(await handover.finally(() => spinner.end())) };
 }
+
+/** A second more or less matters for short pauses. */
+const pauseText = (ms: number): string => (ms < 10_000 ? `${Math.round(ms)} ms` : spanText(ms));

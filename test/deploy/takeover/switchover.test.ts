@@ -33,7 +33,7 @@ test("switchover --dry-run says how long writes would wait", async () => {
 test("switchover --dry-run counts the schema entries of the next host, of which an older primary knows nothing", async () => {
   const standby = nodes.reports.get("host-b")?.pools[0];
   nodes.report("host-b", { ...standby, entriesMs: 30_000 });
-  expect((await switchover("--dry-run")).out).toContain("writes would wait for about 30005 ms");
+  expect((await switchover("--dry-run")).out).toContain("writes would wait for about 30 s");
   nodes.report("host-b", { ...standby, untried: "it still tries schema entry long" });
   expect((await switchover("--dry-run")).err).toContain("host-b: it still tries schema entry long");
 });
