@@ -629,6 +629,13 @@ const CASES: Readonly<Record<string, Case>> = {
     accepted: "one of the two",
   },
   "a key given twice": { text: add("cluster: other"), line: 9, key: "cluster", found: "unique", accepted: "YAML" },
+  "a key with a space too few": {
+    text: add("health:\n  failures: 3\n interval: 1s"),
+    line: 11,
+    key: "interval",
+    found: "another indentation",
+    accepted: "the same number of spaces",
+  },
   "a tab before a key": {
     text: add("health:\n\tfailures: 3"),
     line: 10,
