@@ -14,6 +14,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
+import { freePorts } from "../cluster/free-ports.ts";
 
 const launcher = new URL("../../deploy/cli/launcher.js", import.meta.url).pathname;
 const main = new URL("../../deploy/cli/main.ts", import.meta.url).pathname;
@@ -146,8 +147,14 @@ describe("the source", () => {
     ]);
   });
 
-  it("writes no colours into a pipe, on a build server either, whose CI variable says that it can show them", () => {
+  it("writes no colours into a pipe, on a build server either, whose CI variable says that it can show them", async () => {
     expect(run(main, "init", "--yes").status).toBe(0);
+    // Another cluster may run at the default ports.
+    const [config, ports] = [join(folder, "hotspare.yaml"), await freePorts(10)];
+    writeFileSync(
+      config,
+      readFileSync(config, "utf8").replaceAll(/(?<="127\.0\.0\.1:)\d+/g, () => String(ports.pop())),
+    );
     const { stdout } = runIn({ CI: "true" }, main, "status");
     expect(stdout).toContain("cluster ");
     expect(stdout).not.toContain("\u001b");
