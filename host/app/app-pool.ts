@@ -97,11 +97,12 @@ export class AppPool implements Pool {
     if (typeof nameOrRun === "string" && PoolCalls.present?.mayRepeat === true)
       slips.keyed("name", nameOrRun, () => placeOfCall(trace, null), PoolCalls.present.request);
     if (typeof from !== "string") return this.#track("pool.write", from, run, { trace });
-    const request = PoolCalls.present?.request ?? null;
+    const [request, content] = [PoolCalls.present?.request ?? null, PoolCalls.present?.content ?? null];
     if (PoolCalls.present?.mayRepeat === true) slips.keyed("key", from, () => placeOfCall(trace, null), request);
     const runWithKey = async (): Promise<WriteResult<T>> => {
       const written = await run();
-      slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), { work: String(nameOrRun), request });
+      const use = { work: String(nameOrRun), request, content };
+      slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), use);
       return written;
     };
     return this.#track("pool.write", from, runWithKey, { trace });

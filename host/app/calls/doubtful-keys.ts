@@ -27,6 +27,8 @@ export interface KeyUse {
   readonly attempt?: object | null;
   /** Method and path; absent: the write belongs to no request. */
   readonly request?: string | null;
+  /** A hash of that request with its body; absent: unknown. */
+  readonly content?: string | null;
 }
 
 export class DoubtfulKeys {
@@ -52,8 +54,9 @@ export class DoubtfulKeys {
     // A write at each start has one replay.
     if (flaw === null && request === null && !use.attempt && this.#places.get(place) !== key)
       return void this.#places.set(place, key);
-    this.#places.set(place, null);
     const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
+    // After a client's retry another request may still bring the same key.
+    if (why !== null || request === null) this.#places.set(place, null);
     if (why === null) return;
     const own = use.attempt
       ? "the statement to complete, or another key for each write"
@@ -67,6 +70,7 @@ export class DoubtfulKeys {
     const first = this.#uses.get(key);
     if (isReplay && first !== undefined) {
       if (first.work !== use.work) return "was used for another write";
+      if (first.content && use.content && first.content !== use.content) return "was used for another request";
       return use.attempt && use.attempt === first.attempt ? "was used before in this attempt of the job" : null;
     }
     this.#uses.set(key, use);

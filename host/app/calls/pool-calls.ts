@@ -58,6 +58,8 @@ export interface PoolCallsOptions {
   readonly mayRepeat?: () => boolean;
   /** Returns method and path of the request. */
   readonly request?: () => string;
+  /** Returns a hash of the request with its body; `null`: it is unknown. */
+  readonly content?: () => string | null;
   /** Returns file and line of its route. */
   readonly route?: () => string | null;
 }
@@ -146,6 +148,10 @@ export class PoolCalls {
   /** Method and path; `null`: the calls are not those of a request. */
   get request(): string | null {
     return this.#options.request?.() ?? null;
+  }
+
+  get content(): string | null {
+    return this.#options.content?.() ?? null;
   }
 
   /** File and line of the route; `null`: unknown, or the calls are not those of a request. */
