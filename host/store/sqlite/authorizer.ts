@@ -117,15 +117,13 @@ function judge(mode: AuthorizerMode, action: Action, repeats: boolean): string |
 }
 
 function judgeRead(action: Action): string | null {
-  if (isOfDerived(action)) return null;
+  if (listsColumns(action) || isOfDerived(action)) return null;
   if (!READING.has(action.code)) return refusalOf(action);
   return judgeNames(action) ?? judgeFunction(action);
 }
 
 function judgeWrite(action: Action): string | null {
-  // The session that records the batch reads a table's columns before its first change.
-  if (action.code === constants.SQLITE_PRAGMA && action.first === "table_xinfo") return null;
-  if (isOfDerived(action)) return null;
+  if (listsColumns(action) || isOfDerived(action)) return null;
   if (!READING.has(action.code) && !WRITING.has(action.code)) return refusalOf(action);
   if (WRITING.has(action.code) && action.first.startsWith("sqlite_")) return REFUSALS.schema;
   return judgeNames(action) ?? judgeFunction(action);
@@ -140,6 +138,9 @@ function judgeSchema(action: Action): string | null {
     return REFUSALS.virtual;
   return judgeNames(action) ?? judgeFunction(action);
 }
+
+/** The session that records a batch reads a table's columns before its first change, and so does `text-columns.ts`. */
+const listsColumns = ({ code, first }: Action): boolean => code === constants.SQLITE_PRAGMA && first === "table_xinfo";
 
 /** Derived tables ask for the page size, and whether another connection has changed them. */
 const isOfDerived = ({ code, first }: Action): boolean =>

@@ -38,3 +38,25 @@ test.each<readonly [string, Values, boolean]>([
     .get();
   expect([new TextColumns().find(sql, values, db) !== null, spoiled !== undefined]).toEqual([isSpoiled, isSpoiled]);
 });
+
+test.each<readonly [string, Values, boolean]>([
+  ["select 1 from t where zip = ?", [5], true],
+  ["select 1 from t where n = ?", [5], false],
+  ["select 1 from t as a where a.n > ? and a.zip like :zip", [{ zip: 5 }, 0], true],
+  ["select 1 from t where n = ? and zip = ?", [5, "5"], false],
+  ["select 1 from t where zip = cast(? as integer)", [5], false],
+  ["select 1 from t where zip like ? || '%'", [5], true],
+  ["select 1 from t, u where u.zip = ?", [5], false],
+  ["select 1 from t join u where u.zip = ?", [5], false],
+  ["select 1 where 'INV-' || ? = 'INV-5'", [5], true],
+  ["delete from t where zip = ? returning 1", [5], true],
+  ["update t set n = ? where zip = ? returning 1", [1, 5], true],
+])("the hint agrees with whether %s finds its row for %o", (sql, values, isMissed) => {
+  const database = new DatabaseSync(":memory:");
+  onTestFinished(() => database.close());
+  database.exec("create table t (n integer, zip text); insert into t values (5, '5')");
+  database.exec("create table u (zip integer); insert into u values (5)");
+  const db = database as unknown as Db;
+  const rows = db.prepare(sql).all(...values);
+  expect([new TextColumns().find(sql, values, db) !== null, rows.length === 0]).toEqual([isMissed, isMissed]);
+});
