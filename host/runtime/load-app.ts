@@ -30,6 +30,8 @@ const NO_ACCESS =
   "the host may not enter one of its folders. The shipped unit also hides /home and /root; docs/install.md says where an application goes";
 const NO_PLUGIN =
   "it has no default export that is a function. A server that listens by itself belongs into `run` (--run), not `app`";
+const OTHER_FRAMEWORK =
+  "it exports an application of Express, and `app` takes a Fastify plugin. Let it listen at process.env.PORT, and put its command into `run` (--run)";
 
 /**
  * Loads the application `name`. Packages are searched from `folder`, which is the configuration file's. @throws
@@ -105,6 +107,8 @@ function changedLately(name: string, folder: string, clock: Clock): boolean {
 export function checkApp(name: string, found: unknown): LoadedApp {
   const { default: plugin, schema = [], newestLsn, worker } = (found ?? {}) as Partial<AppModule>;
   if (typeof plugin !== "function") throw invalid(name, NO_PLUGIN);
+  // An application of Express or Connect is a function, too.
+  if ("listen" in plugin && "handle" in plugin) throw invalid(name, OTHER_FRAMEWORK);
   if (isJobWorker(plugin))
     throw invalid(name, "it is the module of the jobs. Name the application, which has this file as its `worker`");
   // Fastify's other form of a plugin, which calls `done`.
