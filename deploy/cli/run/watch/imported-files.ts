@@ -27,8 +27,14 @@ export function importedFiles(entries: readonly string[]): readonly string[] {
   return [...files];
 }
 
-/** Returns whether a module reads a file of that name. Its folder is often computed. */
-export const readsFile = (entries: readonly string[], path: string): boolean =>
-  importedFiles(entries)
-    .flatMap((file) => linesIn(file).join("\n").match(READING) ?? [])
-    .some((call) => call.split(/["'`/]/).includes(basename(path)));
+/**
+ * Returns whether a module reads a file of that name, whose folder is often computed. The name must stand nowhere else:
+ * an application that also writes the file would start itself again and again.
+ */
+export function onlyReads(entries: readonly string[], path: string): boolean {
+  const texts = importedFiles(entries).map((file) => linesIn(file).join("\n"));
+  const names = (text: string): boolean => text.split(/["'`/]/).includes(basename(path));
+  return (
+    texts.some((text) => text.match(READING)?.some(names)) && !texts.some((text) => names(text.replace(READING, "")))
+  );
+}

@@ -7,7 +7,7 @@ import { sha256 } from "../../../../shared/hash.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
 import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
-import { importedFiles, readsFile } from "./imported-files.ts";
+import { importedFiles, onlyReads } from "./imported-files.ts";
 
 /** Files that a program runs. It may write others itself, which must not start it anew. */
 const CODE = new Set([
@@ -26,8 +26,8 @@ const CODE = new Set([
   ".lua",
   ".sql",
 ]);
-/** It counts only if an application reads it. */
-const PAGE = ".html";
+/** Pages, templates and settings. Such a file counts only if an application reads it. */
+const READ = /\.(?:html|css|svg|json|ya?ml|toml|xml|csv|txt|md|ejs|hbs|njk|pug|mustache|liquid|graphql)$/;
 /** A package manager writes it when it has installed all packages. */
 const LOCK_FILES = ["package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 const FOREIGN = new Set(["node_modules", "__pycache__", "venv"]);
@@ -82,10 +82,10 @@ export async function watchFiles(
     watch(folder, {
       ignoreInitial: true,
       ignored: (path, stats) =>
-        isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path)) && extname(path) !== PAGE),
+        isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path)) && !READ.test(path)),
     }).on("all", (_, path) => {
       if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : edited)(path);
-      else if (extname(path) === PAGE && readsFile(entries, path)) changed(path);
+      else if (READ.test(path) && onlyReads(entries, path)) changed(path);
     });
   const watchers = new Map(folders.map((folder) => [folder, watchCode(folder)]));
   const ends = [...watchers.keys()].map((folder) =>

@@ -55,13 +55,14 @@ it.each([
   "common/tax.ts",
   "common/rates.json",
   "shop/index.html",
+  "shop/en.json",
   ".env",
   "package-lock.json",
 ])("%s counts because the application loads it, and no file that it only writes", async (name) => {
   const top = mkdtempSync(join(root, "imports-"));
   const files = {
     "hotspare.yaml": "",
-    "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; require("./settings"); readFileSync(join(here, "..", "shop/index.html")); save(new URL("./report.json", url), "./report.html");`,
+    "shop/app.ts": `import "../common/tax.ts"; import "./prices.json"; require("./settings"); readFileSync(join(here, "..", "shop/index.html")); readFile("en.json"); readFile("report.json"); save(new URL("./report.json", url), "./report.html");`,
     "common/tax.ts": 'import rates from "./rates.json" with { type: "json" };',
     "shop/report.json": "",
     [name]: "",
