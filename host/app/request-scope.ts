@@ -82,6 +82,7 @@ export class RequestScope {
       tell,
       route: () => placeOfRoute(request),
       request: () => this.line,
+      content: () => (this.#hash?.rest === null ? this.#hash.digest() : null),
       mayRepeat: () => !this.#mustNotRepeat && !isSafe,
       isOver: () => raw.writableEnded || raw.destroyed || this.answer.hasLeft,
       ...(isSafe && { onFirst: hold }),
@@ -298,7 +299,7 @@ export class RequestScope {
 /** The stack of the write ends in a helper that has waited, so only the route tells where the `await` is missing. */
 function tooLate(route: string | null): string {
   const where = route === null ? "" : ` in the route at ${route}`;
-  return `the answer was already sent. Is an \`await\` missing${where}, or a \`return\` before reply.send? A write that is meant to come later takes null in place of the request`;
+  return `the answer was already sent. A write that is meant to come later, as in an onResponse hook, takes null in place of the request. Otherwise: is an \`await\` missing${where}, or a \`return\` before reply.send?`;
 }
 
 /** Returns whether a parser of the application left the body to be read, as a stream of Node.js or of the web. */

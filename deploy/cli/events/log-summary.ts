@@ -317,7 +317,7 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
       mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
     [CHANGE_DROPPED]: (fields) => mistake(`${prefixOf(fields["request"])}${CHANGE_DROPPED}`, fields),
     [REFUSAL_COMMITS]: (fields) =>
-      mistake(`${prefixOf(fields["request"])}a write changes rows after its refusal`, fields),
+      mistake(`${prefixOf(fields["request"])}a write changes rows despite its refusal`, fields),
     [JOB_BUSY]: (fields) => mistake(JOB_BUSY, fields),
     [JOB_KEYLESS]: (fields) => mistake("each attempt of a job may repeat the write", fields),
     [STEP_RENAMED]: (fields) => mistake("each attempt of a job repeats the step", fields),

@@ -37,6 +37,8 @@ interface Call {
   hasUsedDb: boolean;
   /** Whether a statement of it may have inserted a row. */
   hasInserted: boolean;
+  /** Whether a statement of it has changed a row while the response had no such status. */
+  hasChanged: boolean;
   /** Statements that it has prepared and not run. */
   unused: number;
   /** Whether the log has an error of its promises. */
@@ -53,6 +55,8 @@ const DEFERS = /\basync\b|\.then\(/;
 const LAST_ROWID = /last_insert_rowid/i;
 const INSERTS = /\b(?:insert|replace)\b/i;
 const CHANGES = /^\s*(?:insert|replace|update|delete)\b/i;
+/** Applications record such refusals on purpose, as failed logins or for a rate limit. */
+const COUNTED: ReadonlySet<number | undefined> = new Set([401, 403, 429]);
 const SELECTS = /^\s*select\b/i;
 const UPSERTS = /\bdo\s+update\b/i;
 const USES_DB = /\bdb\b|\.(?:prepare|exec|run|get|all|iterate)\(/;
@@ -101,6 +105,7 @@ export class CheckedDbs {
       isOver: false,
       hasUsedDb: false,
       hasInserted: false,
+      hasChanged: false,
       unused: 0,
       isTold: false,
       promises: null,
@@ -132,6 +137,8 @@ export class CheckedDbs {
       this.#slips.emptied(value, placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && value instanceof Error)
       this.#slips.returnedError(placeOfCall(use.trace, null), use.request);
+    if (use.trace && call.hasChanged && call.hasRefused() && !COUNTED.has(use.status?.()))
+      this.#slips.refusedAfterChange(placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
     if (use.trace && use.isWrite && !call.hasUsedDb && isSql(value))
       this.#slips.returnedSql(placeOfCall(use.trace, null), use.request);
@@ -187,9 +194,10 @@ export class CheckedDbs {
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
-        if (this.#isOfUser && call.isWrite) this.#lookForNoText(this.#textColumns.find(sql, parameters, db), callee);
+        if (this.#isOfUser) this.#lookForNoText(this.#textColumns.find(sql, parameters, db), callee);
         if (dropsRows && this.#isOfUser && call.isWrite) this.#lookForQuery("run", sql, call, callee);
         if (this.#isOfUser && call.hasRefused()) this.#lookForChange(sql, call, callee);
+        else if (this.#isOfUser && call.isWrite) call.hasChanged ||= CHANGES.test(sql) && showsChange(result);
         if (!call.hasInserted) this.#lookForRowid(sql, call, callee);
         return result;
       };
@@ -292,6 +300,10 @@ export class CheckedDbs {
     this.#slips.missed(sql, missing, placeOfCall(traceCall(callee), null));
   }
 }
+
+/** Returns whether the result of a change counts or lists a row. */
+const showsChange = (result: unknown): boolean =>
+  Array.isArray(result) ? result.length > 0 : result !== undefined && (result as { changes?: unknown }).changes !== 0;
 
 /** JSON would make `{}` of a statement or an iterator, and hide that nothing has run. */
 function refuseStatement(): never {

@@ -26,7 +26,7 @@ export const KEY_DOUBTFUL = "writes of the application may be dropped, because t
 export const JOB_BUSY = "a job keeps its worker busy";
 export const JOB_DROPPED = "a job of the application was not added";
 export const WRITE_REFUSED = "a write of the application was refused";
-export const REFUSAL_COMMITS = "a write of the application changes rows after it has refused the client";
+export const REFUSAL_COMMITS = "a write of the application changes rows although it refuses the client";
 export const CHANGE_DROPPED = "a statement of the application has not run";
 export const FILE_UNNAMED = "a stored file of the application will be removed";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
@@ -148,6 +148,12 @@ export class SlipLog {
   /** No error, because the application may record the refusal. */
   changedAfterRefusal(place: string | null, request: string | null): void {
     const reason = "the client gets an error, and the write commits. Is a `return` missing before reply.code?";
+    if (this.#isNew(place, REFUSAL_COMMITS)) this.#log.warn({ place, request, reason }, REFUSAL_COMMITS);
+  }
+
+  /** No error, for the same reason. */
+  refusedAfterChange(place: string | null, request: string | null): void {
+    const reason = "the client gets an error, and the rows that were changed before commit. Write `throw` to undo them";
     if (this.#isNew(place, REFUSAL_COMMITS)) this.#log.warn({ place, request, reason }, REFUSAL_COMMITS);
   }
 

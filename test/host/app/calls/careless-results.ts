@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { App } from "../../../../host/api/public.ts";
 
 const INSERT = "insert into t (name) values (?)";
+const BY_NAME = "select * from t where name = ?";
 
 export const carelessResults: App = async (app, { pool }) => {
   app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
@@ -13,6 +14,23 @@ export const carelessResults: App = async (app, { pool }) => {
     await pool.write(request, (db) => db.prepare(INSERT).run(id));
     return { id };
   });
+  app.post<{ Params: { id: string } }>("/stock/:id", (request) =>
+    pool.write(`stock ${request.params.id}`, (db) => db.prepare(INSERT).run(String(request.body))),
+  );
+  app.post("/late-refusal", async (request, reply) => {
+    await pool.write(request, (db) => {
+      db.prepare(INSERT).run("sold");
+      void reply.code(409).send("no stock");
+    });
+    return reply;
+  });
+  app.post("/idle-refusal", async (request, reply) => {
+    await pool.write(request, (db) => {
+      if (db.prepare("update t set name = 'sold' where 0").run().changes === 0) void reply.code(409).send("no stock");
+    });
+    return reply;
+  });
+  app.post("/number-compared", (request) => pool.read(request, (db) => db.prepare(BY_NAME).all(10_115)));
   app.post("/unreturned-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       void reply.code(400).send("no name");

@@ -38,6 +38,7 @@ it.each([
   ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/promise-in-sql", "[object Promise]", "pool.write"],
   ["/number-in-text", "column name stores 5 as '5.0'", "pool.write"],
+  ["/number-compared", "column name is compared with '5.0'", "pool.read"],
   ["/select-by-exec", "db.exec returns no rows", "pool.read"],
   ["/select-by-run", "run() returns no rows", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
@@ -52,12 +53,29 @@ it.each([
   expect(`${logged[0]?.place}:`).toContain(placeOf(path, at));
 });
 
+it("the log names a key that another request uses again, also after a client's retry", async () => {
+  for (const [at, body] of ["5", "5", "7"].entries()) {
+    expect(logged).toEqual([]);
+    const headers = { "idempotency-key": `stock-request-${at}` };
+    await (await fetch(`${careless.address}/stock/2`, { method: "POST", headers, body })).text();
+  }
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ reason: expect.stringContaining('"stock 2" was used for another request') }]);
+});
+
+it("the log names a write that refuses the client after it has changed rows, and none that has changed nothing", async () => {
+  expect([await post("/idle-refusal"), await post("/late-refusal")]).toEqual(["409", "409"]);
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ reason: expect.stringContaining("Write `throw`") }]);
+  expect(logged[0]?.place).toContain(placeOf("/late-refusal", "pool.write"));
+});
+
 it("the terminal names a statement that changes rows after its write has refused the client, and none before that", async () => {
   expect([await post("/counted-refusal"), await post("/unreturned-refusal")]).toEqual(["401", "400"]);
   await until(() => logged.length > 0);
   expect(logged).toHaveLength(1);
   const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
-  expect(shown).toContain(`changes rows after its refusal at ${placeOf("/unreturned-refusal", "INSERT")}`);
+  expect(shown).toContain(`changes rows despite its refusal at ${placeOf("/unreturned-refusal", "INSERT")}`);
 });
 
 it("Node.js reports no leak of listeners for a correct pipeline into the response", async () => {
