@@ -1,6 +1,7 @@
 /** Predicts how long clients would wait, part by part, each with the source of the figure. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { inactivityThresholdMs, voteTimeoutMs } from "../../../host/voting/standby-vote.ts";
+import { entriesDelayMs } from "../../../proxy/core/failover/flap-damping.ts";
 import { gossipRules } from "../../../proxy/core/gossip/gossip-state.ts";
 import { failoverSettings } from "../../../proxy/core/health/timing.ts";
 
@@ -40,7 +41,7 @@ export function forecastPauses(
   },
 ): readonly Pause[] {
   return (["process", "machine"] as const).map((when) => {
-    const detection = when === "process" ? refused(config) : missed(config);
+    const detection = when === "process" ? refused(config) : missed(config, entries?.ms ?? 0);
     const agreement = byStandby ? standby(config, detection.ms) : news(config);
     const parts = [
       detection,
@@ -62,9 +63,11 @@ function refused(config: Config): PausePhase {
   };
 }
 
-function missed({ health }: Config): PausePhase {
-  const { failures, intervalMs, timeoutMs } = health;
+function missed(config: Config, entriesMs: number): PausePhase {
+  const { failures, intervalMs, timeoutMs } = config.health;
   const ms = (failures - 1) * intervalMs + timeoutMs;
+  const delayMs = entriesDelayMs(entriesMs, failoverSettings(config));
+  if (delayMs > ms) return { what: "detection", ms: delayMs, from: "a tenth of the entries, health.damp at most" };
   return { what: "detection", ms, from: `${failures} heartbeats without a response (health)` };
 }
 

@@ -21,3 +21,13 @@ export function dampingDelayMs(takeoversMs: readonly number[], nowMs: number, se
   if (recent < dampFreeTakeovers) return 0;
   return Math.min(dampMs, intervalMs * failures * 2 ** (recent - dampFreeTakeovers + 1));
 }
+
+/** A real loss then lasts longer by this share of the entries at most. */
+const ENTRIES_SHARE = 0.1;
+
+/**
+ * Returns the same if the next host would first run schema entries for so long. A takeover for a short stall would stop
+ * the pool for all that time, at a moment that nobody has chosen.
+ */
+export const entriesDelayMs = (entriesMs: number, { dampMs }: Pick<FailoverSettings, "dampMs">): number =>
+  Math.min(dampMs, entriesMs * ENTRIES_SHARE);

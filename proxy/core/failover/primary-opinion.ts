@@ -6,7 +6,7 @@
  */
 import type { NodeId } from "../../../shared/ids.ts";
 import { hasVault, isHostQuarantined } from "./candidates.ts";
-import { dampingDelayMs } from "./flap-damping.ts";
+import { dampingDelayMs, entriesDelayMs } from "./flap-damping.ts";
 import type { HostHealth, Verdict } from "../health/host-health.ts";
 import { isTooBusyToWrite } from "../../../shared/wire/eligibility.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
@@ -42,8 +42,19 @@ export function judgePrimary(
   const opinion = judge(view, hosts, nowMs, settings);
   const isSoft = opinion.type === "sick" || (opinion.type === "lost" && !opinion.isHard);
   if (!isSoft || view.order !== null) return opinion;
-  const countsMs = opinion.troubleMs + dampingDelayMs(view.takeoversMs, nowMs, settings);
+  const entriesMs = opinion.type === "lost" && serves(view, hosts) ? shortestEntriesMs(view, hosts) : 0;
+  const delayMs = Math.max(dampingDelayMs(view.takeoversMs, nowMs, settings), entriesDelayMs(entriesMs, settings));
+  const countsMs = opinion.troubleMs + delayMs;
   return nowMs >= countsMs ? opinion : { type: "wait", untilMs: countsMs };
+}
+
+/** Returns how long the quickest standby would run schema entries before it serves. */
+function shortestEntriesMs(view: PoolView, hosts: Hosts): number {
+  const times = [...hosts.values()].flatMap(({ host, report }) => {
+    const entry = report === null || isDownFor(view, host, hosts) ? null : poolReportOf(report.body, view.pool);
+    return entry?.role === "standby" && entry.unfit === null ? [entry.entriesMs ?? 0] : [];
+  });
+  return times.length === 0 ? 0 : Math.min(...times);
 }
 
 /** Returns whether the newest claim is valid: its fence is the newest, and no later report of its host contradicts it. */

@@ -226,6 +226,33 @@ describe("an order that fails", () => {
   });
 });
 
+describe("beside standbys with a schema entry of a minute", () => {
+  const standbys = (world: World, entriesOfC = 60_000): World =>
+    world
+      .heard(B, report(B, { fence: fence(A, 1), entriesMs: 60_000 }))
+      .heard(C, report(C, { fence: fence(A, 1), entriesMs: entriesOfC }));
+
+  /** Returns the orders after the primary has been silent for so long. */
+  function ordersAfter(ms: number, entriesOfC?: number): readonly string[] {
+    const world = new World().atWork();
+    for (let passedMs = 0; passedMs < ms; passedMs += SETTINGS.intervalMs)
+      standbys(world.after(SETTINGS.intervalMs), entriesOfC).failed(A, "timeout").dataFailed(A, "timeout");
+    return world.take();
+  }
+
+  it("a primary that stalls keeps its pool for six seconds", () => {
+    expect([ordersAfter(5000), ordersAfter(7000)]).toEqual([[], ["host-b deposes 1"]]);
+  });
+
+  it("a primary that stalls is replaced as soon as ever if one standby can serve at once", () => {
+    expect(ordersAfter(3000, 0)).toEqual(["host-c deposes 1"]);
+  });
+
+  it("a primary whose process has ended is replaced at once", () => {
+    expect(standbys(new World().atWork().after(1)).dead(A).take()).toEqual(["host-b deposes 1"]);
+  });
+});
+
 describe("the proxy does not order", () => {
   it.each([
     ["a host that the configuration excludes", { candidate: false }, {}],
