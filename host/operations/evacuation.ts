@@ -13,7 +13,7 @@ import type { Handover } from "./handover.ts";
 import type { InTurn } from "../among-pools/turns.ts";
 
 export interface EvacuationOptions {
-  readonly pool: Pick<Replica, "serving" | "copyFault" | "shortage" | "refusal">;
+  readonly pool: Pick<Replica, "serving" | "copyFault" | "shortage" | "isDiskFull" | "refusal">;
   readonly handover: Pick<Handover, "stepDown" | "inProgress">;
   readonly inTurn: InTurn;
   /** Returns the result of this host's write probe of the vault. */
@@ -40,6 +40,8 @@ export class Evacuation {
   #refusal: string | null = null;
   /** Since when the vault has refused writes of this host alone, as far as it knows. */
   #refusedMs: number | null = null;
+  /** Whether the pool has left since the disk became full. */
+  #hasLeft = false;
 
   constructor(options: EvacuationOptions) {
     this.#options = options;
@@ -79,15 +81,19 @@ export class Evacuation {
     const why = this.#dueReason();
     if (why === null) return;
     const { cause, ...rules } = why;
-    // Where the pool's program fails, this host would be missed.
-    await this.#options.handover.stepDown(cause, { force: false, to: "unfailed", ...rules });
+    const { pool, handover } = this.#options;
+    // Where the pool's program has failed, this host may be missed. But the program may have been repaired since, so one
+    // trial is better than writes that fail for certain.
+    const { isDiskFull } = pool;
+    const to = isDiskFull && !this.#hasLeft ? "all" : "unfailed";
+    if (await handover.stepDown(cause, { force: false, to, ...rules })) this.#hasLeft ||= isDiskFull;
   }
 
   /** Returns `null` unless the pool is to be handed over now. */
   #dueReason(): Reason | null {
     const { pool, handover, inMaintenance } = this.#options;
     const why = this.#reason();
-    if (why === null) this.#refusal = null;
+    if (why === null) [this.#refusal, this.#hasLeft] = [null, false];
     return this.#isStopped || !pool.serving || handover.inProgress !== null || inMaintenance() ? null : why;
   }
 

@@ -51,6 +51,7 @@ export class CopyWatch {
   /** Whether any look has found something else since `lookSometimes` last said so. */
   #hasNews = false;
   #shortage: string | null = null;
+  #isFull = false;
   #obstacle: string | null = null;
   /** A write has failed while room was short. The disk then counts as full until its reserve is free again. */
   #isTight = false;
@@ -71,6 +72,11 @@ export class CopyWatch {
   /** Why another host should serve before the disk is full; `null`: there is room. */
   get shortage(): string | null {
     return this.#shortage;
+  }
+
+  /** Whether so little is left that writes fail. */
+  get isFull(): boolean {
+    return this.#isFull;
   }
 
   /** Why this host could not put the pool's data into the folder of its program; `null`: it could. */
@@ -109,6 +115,7 @@ export class CopyWatch {
     this.#hasNews ||= fault?.error.message !== this.#fault?.error.message;
     this.#fault = fault;
     this.#shortage = shortage ?? shortageIn(this.beside());
+    this.#isFull = this.#shortage !== null && (this.#isTight || [dirname(path), this.beside()].some(isFull));
     this.#obstacle = obstacleIn(this.beside(), this.#trial.closed);
     return this.#fault;
   }
@@ -197,7 +204,7 @@ const trialProblemOf = (folder: string): string | null =>
     utimesSync(folder, atime, mtime);
   }) ?? (isFull(folder) ? FULL : null);
 
-const isFull = (folder: string): boolean => freeBytesIn(folder) < MIN_BYTES;
+const isFull = (folder: string | null): boolean => folder !== null && freeBytesIn(folder) < MIN_BYTES;
 
 function shortageIn(folder: string | null): string | null {
   if (folder === null || freeBytesIn(folder) >= RESERVE_BYTES) return null;

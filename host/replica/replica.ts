@@ -476,6 +476,10 @@ export class Replica implements PoolAccess {
     return this.#effects.copy.shortage;
   }
 
+  get isDiskFull(): boolean {
+    return this.#effects.copy.isFull;
+  }
+
   /** Keeps a host without its copy alive during a handover. Returns a function that ends this. */
   awaitHandover(): () => void {
     this.#handovers += 1;

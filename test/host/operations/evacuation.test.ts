@@ -13,11 +13,13 @@ const pool: {
   serving: boolean;
   copyFault: CopyFault | null;
   shortage: string | null;
+  isDiskFull: boolean;
   refusal: HotspareError | null;
 } = {
   serving: true,
   copyFault: null,
   shortage: null,
+  isDiskFull: false,
   refusal: null,
 };
 let probe: { isRefused: boolean; reason: string | null };
@@ -25,6 +27,7 @@ let written: (number | undefined)[];
 let clock: HandClock;
 let turns: PoolTurns;
 let causes: string[];
+let asked: (string | undefined)[];
 let isFit: boolean;
 let refusal: Error | null;
 let inMaintenance: boolean;
@@ -33,7 +36,8 @@ let evacuation: Evacuation;
 beforeEach(() => {
   clock = new HandClock();
   [causes, isFit, refusal, inMaintenance] = [[], true, null, false];
-  Object.assign(pool, { serving: true, copyFault: null, shortage: null, refusal: null });
+  Object.assign(pool, { serving: true, copyFault: null, shortage: null, isDiskFull: false, refusal: null });
+  asked = [];
   [probe, written] = [{ isRefused: false, reason: null }, []];
   turns = new PoolTurns(HANDOVERS, clock);
   evacuation = new Evacuation({
@@ -45,7 +49,8 @@ beforeEach(() => {
         // Otherwise two hosts with full disks would hand the pool to each other.
         expect(needsRoom).toBe(pool.shortage !== null);
         // Where the pool's server fails, requests would wait in vain.
-        expect(to).toBe("unfailed");
+        if (!pool.isDiskFull) expect(to).toBe("unfailed");
+        asked.push(to);
         causes.push(cause);
         written.push(writtenMs);
         if (refusal) throw refusal;
@@ -134,4 +139,19 @@ test.each([
   pool.shortage = shortage;
   await clock.pass(10_000);
   expect(causes).toHaveLength(handovers);
+});
+
+test("a primary whose disk is full tries once a host on which the program has failed, which may be repaired", async () => {
+  const fill = async (): Promise<void> => {
+    Object.assign(pool, { serving: true, shortage: "less than 32 MiB", isDiskFull: true });
+    await clock.pass(2000);
+  };
+  await fill();
+  // The other host has given the pool back.
+  await fill();
+  expect(asked).toEqual(["all", "unfailed"]);
+  Object.assign(pool, { shortage: null, isDiskFull: false });
+  await clock.pass(2000);
+  await fill();
+  expect(asked).toEqual(["all", "unfailed", "all"]);
 });
