@@ -78,6 +78,14 @@ export async function watchFiles(
   const imported = watch([file, ...beside, ...findImported()], { ignoreInitial: true });
   imported.on("all", (_, path) => edited(path));
   const rewritten = withOtherContent((path) => void (over.signal.aborted || changed(path)), clock);
+  // The command of a server seldom names its first module.
+  const isRequired = (path: string, folder: string): boolean => {
+    const watched = Object.entries(watchers.get(folder)?.getWatched() ?? {});
+    const code = watched.flatMap(([parent, names]) =>
+      names.filter((name) => CODE.has(extname(name))).map((name) => join(parent, name)),
+    );
+    return importedFiles(code).includes(path);
+  };
   const watchCode = (folder: string): FSWatcher =>
     watch(folder, {
       ignoreInitial: true,
@@ -86,8 +94,9 @@ export async function watchFiles(
     }).on("all", (_, path) => {
       if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : edited)(path);
       else if (READ.test(path) && onlyReads(entries, path)) changed(path);
+      else if (extname(path) === ".json" && ofServers.includes(folder) && isRequired(path, folder)) rewritten(path);
     });
-  const watchers = new Map(folders.map((folder) => [folder, watchCode(folder)]));
+  const watchers: Map<string, FSWatcher> = new Map(folders.map((folder) => [folder, watchCode(folder)]));
   const ends = [...watchers.keys()].map((folder) =>
     whenReplaced(folder, () => {
       void watchers.get(folder)?.close();

@@ -49,6 +49,19 @@ it("a server that builds the same code again is not started anew, but after a de
   await until(() => seen.includes(source));
 });
 
+it("a server starts anew for JSON that it requires, and not for other JSON", async () => {
+  const folder = mkdtempSync(join(root, "required-"));
+  const files = { "server.js": 'require("./config.json"); save("./state.json");', "config.json": "1" };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, run: `cd ${folder} && npm start` }));
+  const [file, seen] = [join(root, "hotspare.yaml"), new Set<string>()];
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.add(path), systemClock));
+  for (const name of ["state.json", "config.json"]) writeFileSync(join(folder, name), "2");
+  await until(() => seen.size > 0);
+  expect([...seen]).toEqual([join(folder, "config.json")]);
+});
+
 it.each([
   "shop/prices.json",
   "shop/settings.json",
