@@ -29,6 +29,7 @@ import {
   longestStretch,
   NO_PATIENCE,
   stretchOf,
+  whileEntering,
   whileOpening,
   type Patience,
 } from "./patience.ts";
@@ -225,7 +226,8 @@ function takeReport(
   // A host that has just started serves nothing yet, so a wrong verdict on it moves nothing.
   const added = body.opening !== undefined && body.pools.some(({ serving }) => serving) ? body.opening.length : 0;
   const wasLate = !isAnother && health.control.lastFailure === "timeout";
-  const patience = whileOpening(wasLate ? afterLateness(health.patience, body, nowMs) : health.patience, added, nowMs);
+  const learned = wasLate ? afterLateness(health.patience, body, nowMs) : health.patience;
+  const patience = whileEntering(whileOpening(learned, added, nowMs), body, nowMs);
   return {
     ...health,
     control,

@@ -60,6 +60,15 @@ export const isEntering = ({ pools }: HostReport): boolean =>
       (entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving))),
   );
 
+const runsLongEntry = ({ pools }: HostReport): boolean =>
+  pools.some(({ work }) => work?.what.startsWith(RUNS_ENTRY) === true && work.forMs >= LONG_ENTRIES_MS);
+
+/** After a long entry the host stays busy: it makes a checkpoint, and answers the requests that have waited. */
+export const whileEntering = (before: Patience, report: HostReport, nowMs: number): Patience =>
+  runsLongEntry(report)
+    ? { mistakes: Math.max(before.mistakes, FREE_MISTAKES + OPENING_DOUBLINGS), neededMs: nowMs }
+    : before;
+
 /** Forgets one mistake for each window in which half of the present time limit would have been enough. */
 export function afterRoundTrip(before: Patience, ms: number, nowMs: number, settings: FailoverSettings): Patience {
   if (before.mistakes === 0) return before;

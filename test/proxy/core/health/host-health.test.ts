@@ -270,6 +270,18 @@ it.each([
 });
 
 it.each([
+  [2000, "suspect: timeout"],
+  [6000, "down: missed"],
+])("a host that has just finished a long schema entry, and is silent for %i ms, is %s", (silentMs, verdict) => {
+  const world = new World().atWork();
+  const work = { what: "runs schema entry long", forMs: 50_000 };
+  world.after(1).heard(B, report(B, { fence: fence(B, 2), role: "taking-over", work }));
+  world.after(250).heard(B, primary(B, 2));
+  for (let passedMs = 0; passedMs < silentMs; passedMs += 250) world.after(250).failed(B, "timeout");
+  expect(world.verdict(B)).toBe(verdict);
+});
+
+it.each([
   [16, "down: missed"],
   [99, "suspect: timeout"],
 ])("a host with %i pools that was wrongly down once, and is silent for 2 s again, is %s", (length, verdict) => {
