@@ -99,7 +99,7 @@ async function planFor(order: Order<FailoverOptions>): Promise<Planned> {
     const living = await silentPrimary(takeover, order);
     if (living === null) return { takeover, effects: consequences(takeover) };
     const unheard = `${living} does not answer this machine, but writes to the vault at this moment`;
-    const better = `If other machines reach ${living}, repair the network of this one instead: a takeover would stop their clients.`;
+    const better = `${living} may only be busy, as with a long schema entry. If other machines reach it and this one does not, repair the network of this one instead: a takeover would stop their clients.`;
     return { takeover, effects: [better, ...consequences({ ...takeover, unheard })] };
   }
   const takeover = planTakeover(config, pool, to, withoutAlarm(snapshot, pool, from));

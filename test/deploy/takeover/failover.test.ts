@@ -79,7 +79,9 @@ describe("failover", () => {
     }, 20);
     const { out } = await failover("--dry-run");
     clearInterval(writing);
-    expect(out).toMatch(/^If other machines reach host-a, repair the network of this one instead/);
+    expect(out).toMatch(
+      /^host-a may only be busy.* If other machines reach it .*, repair the network of this one instead/,
+    );
     expect(out).toContain(
       "host-a does not answer this machine, but writes to the vault at this moment, and may still serve",
     );
