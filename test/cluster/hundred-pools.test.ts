@@ -31,7 +31,9 @@ const TLS = `tls: { control: ${FILES}, data: ${FILES} }\n`;
 test.each([
   { connections: "without TLS", extra: "", busy: 0 },
   { connections: "with TLS", extra: TLS, busy: 0 },
-  { connections: "with TLS, on members, in four threads", extra: TLS, busy: 0, onMembers: true },
+  { connections: "with TLS, on members, in four threads", extra: TLS, busy: 0, onMembers: true, threads: 4 },
+  { connections: "with TLS, on members, in 16 threads", extra: TLS, busy: 0, onMembers: true, threads: 16 },
+  { connections: "without TLS, on members, in 16 threads", extra: "", busy: 0, onMembers: true, threads: 16 },
   { connections: "without TLS, beside twelve busy processes", extra: "", busy: 12 },
   { connections: "with TLS, beside twelve busy processes", extra: TLS, busy: 12 },
 ])("99 pools are added to a busy cluster $connections: all are served, and no request fails", async (shape) => {
@@ -43,12 +45,14 @@ test.each([
     ...(shape.onMembers && { onMembers: true }),
   });
   onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
-  // As docs/pools.md advises for few cores. Each thread has its own connections to the members.
-  if (shape.onMembers)
-    writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", "threads: 4, mode: "));
+  // Each thread has its own connections to the members. docs/pools.md advises four for few cores; the default is 16.
+  const { threads } = shape;
+  if (threads !== undefined)
+    writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", `threads: ${threads}, mode: `));
   nodes.startAll();
 
-  const served = (count: number): Promise<void> => allServed(nodes, count, shape.busy === 0 ? PATIENCE : STARVED);
+  const isStarved = shape.busy > 0 || threads === 16;
+  const served = (count: number): Promise<void> => allServed(nodes, count, isStarved ? STARVED : PATIENCE);
   await served(1);
   const writers = await startWriters(nodes, SPACE);
 
@@ -71,7 +75,7 @@ test.each([
   process.stderr.write(
     `99 pools added ${shape.connections}: served after ${tookS.toFixed(0)} s; ${written.length} writes to the busy pool, none failed, longest pause ${Math.round(writers.longestPauseMs)} ms\n`,
   );
-  if (shape.busy > 0) return;
+  if (isStarved) return;
   const offline = await emptyFullestHost(nodes, "offline", (host) => nodes.command("node", "offline", "--yes", host));
   await nodes.command("node", "online", "--yes", offline);
   await served(1 + IDLE_POOLS.length);
