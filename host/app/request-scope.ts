@@ -299,7 +299,7 @@ export class RequestScope {
 /** The stack of the write ends in a helper that has waited, so only the route tells where the `await` is missing. */
 function tooLate(route: string | null): string {
   const where = route === null ? "" : ` in the route at ${route}`;
-  return `the answer was already sent. A write that is meant to come later, as in an onResponse hook, takes null in place of the request. Otherwise: is an \`await\` missing${where}, or a \`return\` before reply.send?`;
+  return `the answer was already sent. Unless this is an onResponse hook: is an \`await\` missing${where}, or a \`return\` before reply.send? A write that is meant to come later takes null in place of the request`;
 }
 
 /** Returns whether a parser of the application left the body to be read, as a stream of Node.js or of the web. */
