@@ -378,10 +378,10 @@ export default (async (app, options) => {
     await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
     return await pool.read(request, (db) => pool.files.list(db, "listed", { after: null } as never));
   });
-  app.post("/conflict", async (request, reply) => {
+  app.post("/answer-inside", async (request, reply) => {
     await pool.write(request, (db) => {
-      db.prepare(INSERT).run("conflict");
-      void reply.code(409).send(db.prepare("select last_insert_rowid() > 0 as isKnown").get());
+      db.prepare(INSERT).run("answered");
+      void reply.code(201).send(db.prepare("select last_insert_rowid() > 0 as isKnown").get());
     });
   });
   app.post("/pipeline", async (_request, reply) => {

@@ -486,8 +486,8 @@ it.each([
 });
 
 it("the log says nothing of an answer from inside an awaited write, nor of the id that it has inserted", async () => {
-  const answer = await fetch(`${careless.address}/conflict`, { method: "POST" });
-  expect([answer.status, await answer.json(), logged]).toEqual([409, { isKnown: 1 }, []]);
+  const answer = await fetch(`${careless.address}/answer-inside`, { method: "POST" });
+  expect([answer.status, await answer.json(), logged]).toEqual([201, { isKnown: 1 }, []]);
 });
 
 it("a request that offers h2c is no WebSocket, and writes after its handler has taken the reply over", async () => {
