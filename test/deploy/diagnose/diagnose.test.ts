@@ -616,6 +616,12 @@ const rows: readonly Row[] = [
     /pool main: host-b is the last to take it over: its program failed 3 times there, last at 2026-05-17T10:42:00.000Z: no such table/,
   ],
   [
+    "a standby that still tries a schema entry",
+    withStandby({ report: report({}, { untried: "it still tries schema entry long on a copy of its state" }) }),
+    "warning",
+    /host-b has a new application for pool main: it still tries schema entry long/,
+  ],
+  [
     "a program that still starts",
     withStandby({
       report: report({}, { serving: true, program: { state: "starts", forMs: 12_000, output: "loading" } }),

@@ -1,5 +1,5 @@
 /** Checks what runs in each pool, such as its program and its jobs, and finds forgotten operators' decisions. Pure. */
-import { hangProblemOf } from "../../../../shared/wire/eligibility.ts";
+import { hangProblemOf, STILL_TRIES } from "../../../../shared/wire/eligibility.ts";
 import { maintenanceAt } from "../../../../shared/formats/revisions/decisions.ts";
 import { slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
 import {
@@ -40,7 +40,20 @@ export function poolFindings(facts: DoctorFacts): readonly FindingLine[] {
     ...jobs(facts),
     ...leftAlone(facts),
     ...longEntries(facts),
+    ...runningTrials(facts),
   ];
+}
+
+/** One line for each host, because a hundred pools may share the application. */
+function runningTrials(facts: DoctorFacts): readonly FindingLine[] {
+  const trying = reportedPools(facts).filter(({ untried }) => untried?.startsWith(STILL_TRIES));
+  return [...Map.groupBy(trying, ({ host }) => host)].map(([host, [first, ...others]]) =>
+    warning(
+      SUBJECT,
+      `${host} has a new application for pool ${first?.pool}${others.length > 0 ? ` and ${others.length} more` : ""}: ${first?.untried}`,
+      "wait until that has ended, and keep a host with the old application running meanwhile",
+    ),
+  );
 }
 
 const longEntries = (facts: DoctorFacts): readonly FindingLine[] =>
