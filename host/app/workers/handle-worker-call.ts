@@ -28,7 +28,7 @@ function runCall(
 ): Promise<unknown> {
   const { queries } = call;
   if (call.type === "read")
-    return pool.read(call.consistency, (db, seen) => checked(readAll(db, queries, seen), maxLetters));
+    return pool.read(call.consistency, (db, seen) => checked(readAll(db, queries, seen, texts), maxLetters));
   return pool.write(call.key, (db, commit) =>
     checked(
       queries.map((query) => {
@@ -46,7 +46,7 @@ function checked(rows: Row[][], maxLetters: number | null): Row[][] {
   return rows;
 }
 
-function readAll(db: Db, queries: readonly Query[], seen: Seen): Row[][] {
+function readAll(db: Db, queries: readonly Query[], seen: Seen, texts?: WorkerTexts): Row[][] {
   let bytes = 0;
   return queries.map((query) => {
     const [sql, ...parameters] = callInRead(db, query, seen);
@@ -56,6 +56,7 @@ function readAll(db: Db, queries: readonly Query[], seen: Seen): Row[][] {
       if (bytes > MAX_READ_BYTES) throw tooMuch(`${MAX_READ_BYTES / 1024 / 1024} MiB`);
       rows.push(row);
     }
+    texts?.look(query, db);
     return rows;
   });
 }

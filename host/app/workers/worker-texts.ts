@@ -1,4 +1,4 @@
-/** Logs a statement of a worker or job that writes bytes or a whole number into a text column. Only the host knows the columns. */
+/** Logs a statement of a worker or job that uses bytes or a whole number for a text column. Only the host knows the columns. */
 import type { Log } from "../../../shared/log.ts";
 import { NO_TEXT } from "../calls/slip-log.ts";
 import type { Db } from "../../store/sqlite/db.ts";

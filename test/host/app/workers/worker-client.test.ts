@@ -74,6 +74,19 @@ it("the host logs once that a statement of a job writes a number into a text col
   ]);
 });
 
+it("the host logs that a read of a job compares a number with a text column", async () => {
+  const database = new DatabaseSync(":memory:");
+  onTestFinished(() => database.close());
+  database.exec("create table audit (what text)");
+  const pool = { read: async (_: unknown, run: (db: unknown, seen: object) => unknown) => run(database, {}) };
+  const warn = vi.fn<Log["warn"]>();
+  const call = { type: "read", consistency: "local", queries: [["select 1 from audit where what = ?", 16]] } as const;
+  await handleWorkerCall(pool as never, call, null, new WorkerTexts({ warn }));
+  expect(warn.mock.calls.map(([fields]) => fields)).toEqual([
+    { reason: expect.stringContaining("column what is compared with '5.0'") },
+  ]);
+});
+
 it("the stack of a statement that the host refuses leads to the line of the worker", async () => {
   const error = { code: "HS_WRITE_DENIED", details: { reason: "no such column: $& price" } } as const;
   const client: WorkerClient = new WorkerClient(parsePoolId("main"), (message) => {
