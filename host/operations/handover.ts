@@ -337,7 +337,7 @@ export class Handover {
   /** The takeover may have failed between two orders, so that only the report has the reason. */
   async #whyOutdated(successor: NodeId): Promise<string> {
     const entry = await this.#entryAt(successor);
-    return entry?.schemaProblem ?? entry?.unfit ?? FENCE_OUTDATED;
+    return entry?.schemaProblem ?? entry?.unfit ?? "another takeover has begun since the release";
   }
 
   async #entryAt(successor: NodeId): Promise<PoolReport | null> {
