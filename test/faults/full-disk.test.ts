@@ -3,7 +3,7 @@
  * Writes that cannot be stored are rejected with a correct reason. When there is space again, everything continues by
  * itself.
  */
-import { mkdirSync, statfsSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -223,6 +223,47 @@ describeWith(["tmpfs"], "a disk that gets full under an ordinary server", () => 
       await until(async () => ![null, primary].includes(await nodes.primary()));
       // More than the first host has room for.
       expect(await post(8 * MEGABYTE)).toBe("200 2");
+    },
+  );
+
+  test.each(["repaired", "still broken"])(
+    "a primary whose disk is full tries a standby on which the server has failed, and which is %s",
+    async (state) => {
+      const pools = `pools: [{ id: main, run: "test ! -e $DATA/../broken && exec node ${GROWING}", data: ./kept }]`;
+      const { nodes } = await FaultedCluster.make({ hosts: 2, copies: true, extra: pools });
+      for (const host of nodes.hosts.keys()) {
+        mkdirSync(join(nodes.folder, host, "kept"), { recursive: true });
+        const mount = await mountMemory(join(nodes.folder, host, "kept"), "size=128m");
+        onTestFinished(() => mount.end());
+      }
+      nodes.startAll();
+      const primary = await nodes.served();
+      const standby = [...nodes.hosts.keys()].find((host) => host !== primary) ?? "";
+      const answer = async (init?: RequestInit): Promise<string> => {
+        const response = await fetch(nodes.url(), init);
+        return `${response.status} ${await response.text()}`;
+      };
+      const epoch = async (): Promise<number> => (await nodes.status()).pools[0]?.epoch ?? 0;
+      const isBack = async (after: number): Promise<boolean> => {
+        const [pool] = (await nodes.status()).pools;
+        return pool?.primary === primary && pool.epoch > after && pool.standbys.length === 1;
+      };
+      expect(await answer({ method: "POST", body: "x" })).toBe("200 1");
+      await until(() => isBack(0));
+      writeFileSync(join(nodes.folder, standby, "broken"), "");
+      await expect(nodes.command("switchover", "--to", standby)).rejects.toThrow(standby);
+      await until(() => isBack(1));
+      expect(await answer()).toBe("200 1");
+      const before = await epoch();
+
+      if (state === "repaired") rmSync(join(nodes.folder, standby, "broken"));
+      const ballast = new Ballast(join(nodes.folder, primary, "kept"));
+      ballast.leaveBytes(0);
+      await until(async () => (await epoch()) > before);
+      expect(await answer()).toBe("200 1");
+      expect(await nodes.primary()).toBe(state === "repaired" ? standby : primary);
+      if (state !== "repaired") ballast.drop();
+      expect(await answer({ method: "POST", body: Buffer.alloc(MEGABYTE, "x") })).toBe("200 2");
     },
   );
 });
