@@ -323,7 +323,7 @@ const needsFunction = (call: string): string =>
 const REQUEST_FIRST = 'the request comes first and a name is a text, as in pool.write(request, "name", (db) => …)';
 
 const REGISTERS =
-  "an application must not use the pool while it registers. Let an entry of its schema write the rows with which it begins";
+  'an application must not use the pool while it registers, nor in onReady. Let an entry of its schema write the rows with which it begins, and fill a cache in pool.on("primary", …)';
 
 const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MISUSE", { reason });
 
