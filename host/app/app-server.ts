@@ -161,6 +161,7 @@ export class AppServer {
       throw appFailure(options.app.name, explainImport(error));
     }
     if (isOfUser) guardSocketListeners(server.fastify.server, contexts, slips);
+    options.app.topLevel?.forgive(tell);
     pool.open();
     allowReady();
     return server;

@@ -2,6 +2,7 @@
 import type { FastifyInstance } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
 import type { AppSettings } from "./app-settings.ts";
+import type { TopLevel } from "./modules/top-level.ts";
 import type { Pool } from "./pool.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
 
@@ -49,4 +50,6 @@ export interface LoadedApp {
   readonly worker?: string;
   /** Its own files, if it was loaded from a path. */
   readonly code?: { readonly hash: string; isOutdated(nowMs: number): boolean };
+  /** The code at the top of its modules, if the host has imported them. */
+  readonly topLevel?: Pick<TopLevel, "forgive">;
 }

@@ -16,6 +16,7 @@ import type { AppModule, LoadedApp } from "../app/app.ts";
 import { isJobWorker } from "../app/workers/worker-notices.ts";
 import { loadedCode } from "../app/modules/code-hash.ts";
 import { importModule } from "../app/modules/import-module.ts";
+import { TopLevel } from "../app/modules/top-level.ts";
 import { placesOfId } from "../store/schema/entry-place.ts";
 import spaces, { newestLsn, schema } from "../spaces/plugin.ts";
 
@@ -40,10 +41,12 @@ const OTHER_FRAMEWORK =
 export async function loadApp(name: string, folder: string): Promise<LoadedApp> {
   if (name === "spaces") return checkApp(name, { default: spaces, schema, newestLsn } satisfies AppModule);
   let found: unknown;
+  const topLevel = new TopLevel();
   // First, because another listener may replace the process.
   if (!process.listeners("exit").includes(tellOfExit)) process.prependListener("exit", tellOfExit);
   try {
-    found = await importModule(isAbsolute(name) ? pathToFileURL(name).href : packageUrl(name, folder));
+    const url = isAbsolute(name) ? pathToFileURL(name).href : packageUrl(name, folder);
+    found = await topLevel.enter(() => importModule(url));
   } catch (error) {
     if (!isAbsolute(name) || !isIncomplete(error) || existsSync(name)) throw appFailure(name, error);
     const absent = PRIVATE_TMP.test(name) && "INVOCATION_ID" in process.env ? NOT_IN_TMP : NO_FILE;
@@ -53,7 +56,7 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
     );
     throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
-  const app = checkApp(name, found);
+  const app = { ...checkApp(name, found), topLevel };
   if (!isAbsolute(name)) return app;
   return { ...app, code: loadedCode([name, ...(app.worker === undefined ? [] : [app.worker])]) };
 }

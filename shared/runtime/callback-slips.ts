@@ -64,13 +64,15 @@ export function catchListenerSlips(emitter: EventEmitter, { around, hear }: List
     try {
       return around(() => emit(event, ...values));
     } catch (error) {
-      if (event === "error" || !(error instanceof Error) || !isTypo(error) || placeInApplication(error) === null)
-        throw error;
+      if (event === "error" || !isTypoOfApplication(error)) throw error;
       hear(error);
       return true;
     }
   };
 }
+
+export const isTypoOfApplication = (error: unknown): error is Error =>
+  error instanceof Error && isTypo(error) && placeInApplication(error) !== null;
 
 const isTypo = (error: NodeJS.ErrnoException): boolean =>
   SLIPS.some((kind) => error instanceof kind) || OF_WRONG_CALL.test(String(error.code));

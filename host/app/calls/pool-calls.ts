@@ -135,10 +135,13 @@ export class PoolCalls {
   forgiveListeners(emitter: EventEmitter): void {
     const listener = { call: OWN_CALLBACK, trace: null, isOwn: false, step: undefined };
     catchListenerSlips(emitter, {
-      around: (emit) => listening.run(this, emit),
+      around: this.ownFailuresOf,
       hear: (thrown) => this.#ownerOf(listener, null).unhandled(Promise.resolve(), thrown),
     });
   }
+
+  /** Failures of the code that `run` starts belong to these calls, and its calls of the pool do not. */
+  readonly ownFailuresOf = <Result>(run: () => Result): Result => listening.run(this, run);
 
   /** Code that `run` starts belongs to no request or job, even if one has caused it. */
   static apart<Result>(run: () => Result): Result {
