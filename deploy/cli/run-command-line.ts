@@ -194,11 +194,14 @@ const STOP = "Ctrl-C ends hotspare up; systemctl stops an installed cluster";
 /** What people type instead, by what Commander calls the mistake. */
 const HINTS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   "commander.excessArguments": {
-    switchover: "Name the host with --to",
-    failover: "Name the host with --to",
-    jobs: "Operations are options, such as --retry <name>",
+    switchover: "Name the host with --to, and the pool with --pool",
+    failover: "Name the host with --to, and the pool with --pool",
+    simulate: "Name the host with --kill, and the pool with --pool",
+    history: "Name the pool with --pool",
+    checkpoint: "Name the pool with --pool",
+    jobs: "Operations are options, such as --retry <name>. Name the pool with --pool",
     "--at": 'Put the time into quotes: --at "yesterday 10:42"',
-    restore: "Name the new file with --to",
+    restore: "Name the new file with --to, and the pool with --pool",
     sql: 'Put the whole query into quotes: "select * from orders"',
     up: "Name a folder with --folder, and an application with --app",
     "up --run": 'Put the whole command of --run into quotes: --run "node server.js"',

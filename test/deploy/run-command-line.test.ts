@@ -38,6 +38,8 @@ describe("the border of the command line", () => {
     [["config", "check", "--confgi", "x"], "Did you mean --config?"],
     [["version", "extra"], "too many arguments"],
     [["switchover", "host-b"], "Name the host with --to"],
+    [["switchover", "club"], "the pool with --pool"],
+    [["history", "club"], "Name the pool with --pool"],
     [["restore", "--at", "10", "minutes", "ago", "--to", "a.db"], "Put the time into quotes"],
     [["sql", "--at", "2026-12-27", "12:02:17", "select 1"], "Put the time into quotes"],
     [["restore", "--to", "a.db", "--at", "10:42", "copy"], "Name the new file with --to"],
