@@ -22,6 +22,7 @@ setInterval(() => {
   void sweep();
 }, 10).unref();
 
+// oxlint-disable-next-line import/no-default-export -- an application is the default export of its module
 export default (async (app) => {
   app.post<{ Params: { mistake: string } }>("/:mistake", async ({ params }) => (next = params.mistake));
 }) satisfies App;
