@@ -312,5 +312,5 @@ const giveApp = ({ file }: Config, pool: PoolId, app: string): string =>
 /** Returns how people start the host that has imported. */
 export const nextStep = (file: string, host: string): string =>
   file === INSTALLED
-    ? `run systemctl start hotspare-host@${host}; the host takes the pool over by itself. Then start the other hosts`
+    ? `run systemctl start hotspare-host@${host}; the host takes the pool over by itself. Then start the other hosts. Each hotspare.yaml must have this pool by then, or its proxy sends clients elsewhere`
     : `run hotspare host --id ${host} --config ${file}; the host takes the pool over by itself. If all nodes are on this machine, hotspare up --folder ${dirname(file)} starts them`;
