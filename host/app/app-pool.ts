@@ -109,6 +109,12 @@ export class AppPool implements Pool {
   }
 
   read<T>(from: FastifyRequest | "linearizable" | "local", run: ReadRun<T>): Promise<T> {
+    const outer = CheckedDbs.present;
+    if (this.#watch !== null && outer?.isWrite === true) {
+      const nestedAt = placeOfCall(traceCall(READ), null);
+      this.#watch.slips.nestedRead(nestedAt, outer.request);
+      return this.#track("pool.read", from, () => this.#read(from, run, null), { nestedAt });
+    }
     const trace = this.#watch?.reads.take() === true ? traceCall(READ) : null;
     return this.#track("pool.read", from, () => this.#read(from, run, trace), { trace });
   }

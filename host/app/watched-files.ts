@@ -1,4 +1,5 @@
 /** Checks what an application passes to `pool.files`. Node.js runs it without a check of its types. */
+import { isThenable } from "../store/scoped-db.ts";
 import { Readable } from "node:stream";
 import { HotspareError } from "../../shared/errors.ts";
 import { traceCall } from "../../shared/runtime/application-place.ts";
@@ -149,7 +150,7 @@ const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MI
  */
 function refusePromises(call: string, values: readonly unknown[]): void {
   for (const value of values) {
-    if (isPromise(value)) throw missingAwait(call, "a promise");
+    if (isThenable(value)) throw missingAwait(call, "a promise");
     const name = promiseIn(value);
     if (name !== null) throw missingAwait(call, `a promise as \`${name}\``);
   }
@@ -158,12 +159,9 @@ function refusePromises(call: string, values: readonly unknown[]): void {
 /** Returns the name of a property of a plain object that is a promise; `null`: none. */
 function promiseIn(value: unknown): string | null {
   if (typeof value !== "object" || value === null || !isPlain(value)) return null;
-  for (const name of Object.keys(value)) if (isPromise((value as Record<string, unknown>)[name])) return name;
+  for (const name of Object.keys(value)) if (isThenable((value as Record<string, unknown>)[name])) return name;
   return null;
 }
-
-const isPromise = (value: unknown): boolean =>
-  typeof value === "object" && value !== null && typeof (value as { readonly then?: unknown }).then === "function";
 
 function isPlain(value: object): boolean {
   const prototype = Object.getPrototypeOf(value) as object | null;

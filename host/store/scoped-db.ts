@@ -242,6 +242,6 @@ function refusePromise<T>(value: T): T {
   throw new HotspareError("HS_WRITE_ASYNC");
 }
 
-const isThenable = (value: unknown): value is PromiseLike<unknown> =>
+export const isThenable = (value: unknown): value is PromiseLike<unknown> =>
   ((typeof value === "object" && value !== null) || typeof value === "function") &&
   typeof (value as { then?: unknown }).then === "function";

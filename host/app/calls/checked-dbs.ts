@@ -2,6 +2,7 @@
  * The database as a function of an application gets it. Reports values that a statement lacks: SQLite takes NULL for them,
  * which overwrites what was there. Makes a function fail whose statements fail or wait in a promise.
  */
+import { isThenable } from "../../store/scoped-db.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
 import { findObjectText } from "../../store/sqlite/checked-parameters.ts";
@@ -137,7 +138,8 @@ export class CheckedDbs {
       this.#slips.emptied(value, placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && value instanceof Error)
       this.#slips.returnedError(placeOfCall(use.trace, null), use.request);
-    if (use.trace && call.hasChanged && call.hasRefused() && !COUNTED.has(use.status?.()))
+    // The store undoes a write that returns a reply.
+    if (use.trace && call.hasChanged && call.hasRefused() && !COUNTED.has(use.status?.()) && !isThenable(value))
       this.#slips.refusedAfterChange(placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
     if (use.trace && use.isWrite && !call.hasUsedDb && isSql(value))

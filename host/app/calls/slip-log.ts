@@ -133,6 +133,12 @@ export class SlipLog {
     if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
   }
 
+  /** No error, because the application may use the rows after the write. */
+  nestedRead(place: string | null, request: string | null): void {
+    const reason = "inside a write, pool.read returns only a promise. Read from the `db` of that write";
+    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
+  }
+
   /** No error, because the write may have done its work before. */
   uncalled(place: string | null, request: string | null): void {
     const reason = "the function of pool.write has returned a function. Call that one, as in run(…)";

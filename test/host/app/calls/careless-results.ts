@@ -24,6 +24,16 @@ export const carelessResults: App = async (app, { pool }) => {
     });
     return reply;
   });
+  app.post("/returned-refusal", (request, reply) =>
+    pool.write(request, (db) => {
+      db.prepare(INSERT).run("undone");
+      return reply.code(409).send("no stock");
+    }),
+  );
+  app.post("/read-in-write", async (request) => {
+    await pool.write(request, () => Object.keys(pool.read(request, (db) => db.prepare(BY_NAME).all("a"))).length);
+    return "ok";
+  });
   app.post("/idle-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       if (db.prepare("update t set name = 'sold' where 0").run().changes === 0) void reply.code(409).send("no stock");

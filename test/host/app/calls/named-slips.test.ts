@@ -44,6 +44,7 @@ it.each([
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
   ["/written-error", "Write `throw`", "pool.write"],
   ["/random-id", "`id` is random, and a takeover may run the handler again", "pool.write"],
+  ["/read-in-write", "Read from the `db` of that write", "pool.read"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
   expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);
@@ -68,6 +69,12 @@ it("the log names a write that refuses the client after it has changed rows, and
   await until(() => logged.length > 0);
   expect(logged).toMatchObject([{ reason: expect.stringContaining("Write `throw`") }]);
   expect(logged[0]?.place).toContain(placeOf("/late-refusal", "pool.write"));
+});
+
+it("the log does not say that a write commits which the host undoes because it returns its reply", async () => {
+  expect(await post("/returned-refusal")).toBe("500");
+  await until(() => logged.some(({ err }) => err?.message.includes("or a reply")));
+  expect(logged.filter(({ reason }) => reason?.includes("commit"))).toEqual([]);
 });
 
 it("the terminal names a statement that changes rows after its write has refused the client, and none before that", async () => {
