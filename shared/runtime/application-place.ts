@@ -167,6 +167,21 @@ export function isRefusedInOwnCallback(error: NodeJS.ErrnoException): boolean {
   return isRefusal && callers.length > 0 && callers.includes(foreignPlace(error) ?? "");
 }
 
+/** Returns whether the whole stack is there, and has functions of the application or its libraries but none of Hotspare. */
+export function isOfOthersAlone(error: Error): boolean {
+  const places = placesOf(error);
+  const isWhole = (error.stack ?? "").split("\n    at ").length <= FRAMES;
+  return isWhole && places.length > 0 && !places.some(isOwn);
+}
+
+/** Returns whether the application or a library has made the error, and an `error` event had no listener. Node.js marks such errors. */
+export function isUnheardEvent(error: NodeJS.ErrnoException): boolean {
+  const isMarked = Object.getOwnPropertySymbols(error).some(({ description }) => description === UNHEARD_MARK);
+  return isMarked && (placeInApplication(error) ?? libraryOf(error)) !== null && !OF_HOST.test(String(error.code));
+}
+
+const UNHEARD_MARK = "kEnhanceStackBeforeInspector";
+
 /** Hotspare reads no lines with `node:readline` in a host. A pipe brings the output of a child process. */
 const OF_TICK =
   /(?:node:internal\/process\/task_queues|Pipe\.onStreamRead \(node:internal\/stream_base_commons):\d+:\d+\)?$|[ (]node:internal\/readline\/interface:/;

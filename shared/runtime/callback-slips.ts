@@ -1,12 +1,15 @@
 /**
- * Keeps a host alive after a typo in a listener, or in the callback of a timer or of `node:fs` and the like, which would end one host after the other. An error that an
+ * Keeps a host alive after a typo in a callback, and after other errors in the callbacks of a request, which would end one host after the other. An error that an
  * application throws on purpose in a timer, or outside a request, still ends the process, because programs rely on that.
  */
 import type { EventEmitter } from "node:events";
 import {
+  isOfApplication,
+  isOfOthersAlone,
   isOfOwnCallback,
   isOfOwnTick,
   isRefusedInOwnCallback,
+  isUnheardEvent,
   keepLongStacks,
   placeInApplication,
 } from "./application-place.ts";
@@ -30,6 +33,7 @@ const OF_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|ENOTEMPTY|ENAMETOOLONG)$/;
 
 /** Nor would it reach a server that is down. Hotspare listens to the errors of all its own connections. */
 const OF_CONNECTING = /^(?:connect|getaddrinfo)$/;
+const OF_BROKEN_CONNECTION = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
 /** Nor would it unpack the same upload. Hotspare unpacks nothing in a stream without a listener. */
 const OF_UNPACKING = /^Z_(?:DATA|BUF)_ERROR$/;
 
@@ -57,14 +61,15 @@ export function forgiveCallbackSlips(present: () => SlipHearer | null): void {
   });
 }
 
-/** Hands `hear` the typos in the application's listeners of a request or response. The host's own listeners are older, and have run. */
+/** Hands `hear` the failures of the application's listeners of a request or response. The host's own listeners are older, and have run. */
 export function catchListenerSlips(emitter: EventEmitter, { around, hear }: ListenerGuard): void {
   const emit = emitter.emit.bind(emitter);
   emitter.emit = (event: string | symbol, ...values: readonly unknown[]): boolean => {
     try {
       return around(() => emit(event, ...values));
     } catch (error) {
-      if (event === "error" || !isTypoOfApplication(error)) throw error;
+      if (event === "error" || !(error instanceof Error)) throw error;
+      if (placeInApplication(error) === null && !isUnheardEvent(error)) throw error;
       hear(error);
       return true;
     }
@@ -78,13 +83,19 @@ const isTypo = (error: NodeJS.ErrnoException): boolean =>
   SLIPS.some((kind) => error instanceof kind) || OF_WRONG_CALL.test(String(error.code));
 
 function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolean {
-  const { stack = "", code = "", syscall = "" } = error;
-  const isWrongPath = isRequest && OF_PATH.test(code);
   if (isRefusedInOwnCallback(error)) return true;
-  if (isOfOwnCallback(error))
-    return isTypo(error) || isWrongPath || (isRequest && !stack.includes("node:internal/timers"));
-  if (isOfOwnTick(error)) return isTypo(error) || isWrongPath;
-  if (OF_CONNECTING.test(syscall) || OF_UNPACKING.test(code)) return isRequest;
+  // The stack shows that the error has cut no function of Hotspare short.
+  const isApart = isOfOwnCallback(error) || isOfOwnTick(error) || isOfOthersAlone(error);
+  if (isApart && isTypo(error) && placeInApplication(error) !== null) return true;
+  return isRequest && failsOnlyRequest(error, isApart);
+}
+
+function failsOnlyRequest(error: NodeJS.ErrnoException, isApart: boolean): boolean {
+  const { stack = "", code = "", syscall = "" } = error;
+  const isOnPurpose = stack.includes("node:internal/timers") && placeInApplication(error) !== null;
+  if (isUnheardEvent(error)) return true;
+  if (isApart) return OF_PATH.test(code) || (!isOnPurpose && isOfApplication(error));
+  if (OF_CONNECTING.test(syscall) || OF_BROKEN_CONNECTION.test(code) || OF_UNPACKING.test(code)) return true;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
-  return isWrongPath && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
+  return OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

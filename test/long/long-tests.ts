@@ -35,7 +35,7 @@ export const LONG_TESTS = {
     "test/docs/metrics.test.ts",
     "test/examples/{outbox,pictures}.test.ts",
     "test/host/app/calls/forgotten-await.test.ts",
-    "test/host/app/calls/{named-slips,plain-sockets}.test.ts",
+    "test/host/app/calls/{callbacks,named-slips,plain-sockets,top-level}.test.ts",
     "test/host/app/http/connection-router.test.ts",
     "test/host/app/jobs/run-jobs.test.ts",
     "test/host/hooks/role-hooks.test.ts",

@@ -126,7 +126,7 @@ export class PoolCalls {
       const owner = PoolCalls.#presentOwner(OWN_CALLBACK);
       // An owner tells its failures apart by their promises.
       const key = Promise.resolve();
-      const isRequest = (PoolCalls.present?.request ?? null) !== null;
+      const isRequest = ((storage.getStore() ?? listening.getStore())?.request ?? null) !== null;
       return owner === undefined ? null : { isRequest, hear: (error) => owner.unhandled(key, error) };
     });
   }

@@ -9,6 +9,7 @@ export default function plainSockets(app: FastifyInstance): void {
   new WebSocketServer({ server: app.server }).on("connection", (socket, { url }) => {
     const answer = (bytes: Buffer): void => socket.send(String(JSON.parse(String(bytes))));
     socket.on("message", url === "/async" ? async (bytes: Buffer) => answer(await Promise.resolve(bytes)) : answer);
+    if (url === "/greeting") socket.send(String(JSON.parse(url)));
   });
   app.post("/own-port", (request) => {
     const { port } = request.socket.address() as AddressInfo;

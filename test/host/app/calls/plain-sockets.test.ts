@@ -24,6 +24,14 @@ it.each(["/sync", "/async"])("a listener of ws that fails ends no host, and the 
   socket.close();
 });
 
+it("a listener for new connections that fails ends only that connection", async () => {
+  const socket = new WebSocket(`${careless.address}/greeting`);
+  expect((await once(socket, "close"))[0]).toBe(1011);
+  await until(() => logged.some(({ err }) => err !== undefined));
+  expect(logged.find(({ err }) => err !== undefined)?.place).toContain("plain-sockets-app.ts:12:");
+  expect(await post("/first")).toBe("200");
+});
+
 it("a broken frame ends only its connection, although the application has no listener for errors", async () => {
   const socket = await connect("/sync");
   socket.send(Buffer.from([0xff]), { binary: false });
