@@ -19,7 +19,7 @@ export default (async (app) => {
   app.addContentTypeParser("text/csv", (_request, _body, done) => done(null));
   app.post("/first", () => "ok");
   app.post("/unheard-parser", (request) => void request.raw.pipe(parser()).resume());
-  app.post("/ignored-error", (_, reply) => void mailer.sendMail(mail, (_error, info) => reply.send(info.messageId)));
+  app.post("/ignored-error", (_, reply) => mailer.sendMail(mail, (_error, info) => reply.send(info.messageId)));
   app.post("/thrown-error", (_, reply) => {
     mailer.sendMail(mail, (error) => {
       if (error) throw error;
