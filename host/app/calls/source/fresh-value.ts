@@ -16,11 +16,13 @@ export function freshValueAt(place: string): string | null {
   const [rest = "", source = ""] = behindCall(place).map((code) => code.replaceAll(LOGGED, ""));
   if (/\breplayed\b/.test(rest)) return null;
   const written = call.slice(call.indexOf(","));
+  // The name of the write stands before its function, and the handler makes it each time.
+  const [inside = ""] = /(?:=>|\bfunction\b)[^]*/.exec(written) ?? [];
   for (const [, name = "", made = ""] of startOfFunction(place).matchAll(DECLARED)) {
     const used = new RegExp(String.raw`(?:(?<![\w.])|(?<=\.\.\.))${name}\b(?!\s*(?::|=[^=]))`);
     if (!used.test(rest) && !new RegExp(String.raw`\$\{${name}\b`).test(source)) continue;
     const cure = `Return \`${name}\` from the function of the write, and answer from \`value\``;
-    if (isSetIn(written, name))
+    if (isSetIn(inside, name))
       return `the function of the write sets \`${name}\`, and a takeover may run the handler again without that function. ${cure}`;
     if (RANDOM.test(made) && !made.includes("=>") && used.test(written))
       return `\`${name}\` is random, and a takeover may run the handler again, but not its write. ${cure}`;

@@ -54,3 +54,10 @@ it.each([
 ])("after %s and a write with %s the host judges `%s` as wrong: %s", (before, inside, after, isWrong) =>
   expect(isNamed(before, after, "", inside)).toBe(isWrong),
 );
+
+it("the host names no counter that the name of a write raises", () => {
+  const file = join(folder, "named.js");
+  const write = 'await pool.write(request, "row" + n++, (db) => insert(db));';
+  writeFileSync(file, `app.post("/", async (request) => { let n = 0;\n${write}\nreturn { imported: n };\n});`);
+  expect(freshValueAt(`${file}:2:${write.indexOf("write") + 1}`)).toBeNull();
+});
