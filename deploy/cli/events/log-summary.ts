@@ -280,6 +280,8 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
         );
       if (method === undefined && fields["request"] === undefined && because(fields).includes("is not the primary"))
         return mistake(`${text(call)} failed on a standby`, { ...fields, reason: TIMER_ON_STANDBY });
+      if (method !== undefined && fields["isAwaited"] === true && because(fields).includes("is not the primary"))
+        return mistake(`${requestOf(fields)}: ${text(call)} failed on a standby`, { ...fields, reason: LEFT_RUNNING });
       // In a timer or listener nobody waits for the function around it.
       if (method === undefined || because(fields).includes("already sent"))
         return mistake(`${prefixOf(fields["request"])}${text(call)} failed, and no \`catch\` handles that`, fields);
@@ -367,6 +369,7 @@ const mistakeOrRoute = (sentence: string, fields: Fields): LogSummary =>
     ? mistake(`${sentence} in the route`, { ...fields, place: fields["route"] })
     : mistake(sentence, fields);
 
+const LEFT_RUNNING = "nobody awaits its function. If a timer calls it, stop that timer when the response closes";
 const TIMER_ON_STANDBY =
   'each host runs the timers of the application. Start yours on the event "primary" and stop it on "standby" (pool.on), or use a job';
 

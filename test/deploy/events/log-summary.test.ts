@@ -27,6 +27,21 @@ const told: [string, string, string, string][] = [
     'pool.write failed on a standby at /a/app.ts:6:1: each host runs the timers of the application. Start yours on the event "primary" and stop it on "standby" (pool.on), or use a job',
   ],
   [
+    "what to do about a timer of a request that outlives the primary's term",
+    line({
+      level: 50,
+      msg: SLIP_FAILED,
+      method: "GET",
+      path: "/sse",
+      call: "pool.read",
+      isAwaited: true,
+      place: "/a/app.ts:6:1",
+      err: { message: "This host is not the primary of pool main" },
+    }),
+    "trouble",
+    "GET /sse: pool.read failed on a standby at /a/app.ts:6:1: nobody awaits its function. If a timer calls it, stop that timer when the response closes",
+  ],
+  [
     "a request that failed, with its path and place",
     line({
       level: 50,
