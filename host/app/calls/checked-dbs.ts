@@ -70,6 +70,14 @@ function usesDb(source: string, at: number): boolean {
   return USES_DB.test(rest) || new RegExp(`(?<!async|function)(?<=[\\w)])\\(${name}[,)]`).test(rest);
 }
 
+/** People call the methods that they know from `sqlite3`, `better-sqlite3` or `pg`. */
+function explainOtherLibrary(error: unknown): void {
+  if (!(error instanceof TypeError)) return;
+  const [, method] = /^db\.(run|all|get|query|execute|transaction) is not a function$/.exec(error.message) ?? [];
+  if (method === "transaction") error.message += ". Each pool.write is one transaction already";
+  else if (method !== undefined) error.message += ". Write db.prepare(sql).run(values), or .all or .get for rows";
+}
+
 export class CheckedDbs {
   /** The function that runs at present; `null`: none. */
   static present: DbUse | null = null;
@@ -120,6 +128,9 @@ export class CheckedDbs {
     use.isDone = false;
     try {
       value = given(this.#wrap(db, call), second);
+    } catch (error) {
+      explainOtherLibrary(error);
+      throw error;
     } finally {
       CheckedDbs.present = outer;
       call.isOver = true;

@@ -34,6 +34,12 @@ export const carelessResults: App = async (app, { pool }) => {
     await pool.write(request, () => Object.keys(pool.read(request, (db) => db.prepare(BY_NAME).all("a"))).length);
     return "ok";
   });
+  app.post<{ Params: { method: "run" | "transaction" } }>("/other-library/:method", (request) =>
+    pool.write(request, (given) => {
+      const db = given as unknown as Record<"run" | "transaction", () => void>;
+      return request.params.method === "run" ? db.run() : db.transaction();
+    }),
+  );
   app.post("/idle-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       if (db.prepare("update t set name = 'sold' where 0").run().changes === 0) void reply.code(409).send("no stock");

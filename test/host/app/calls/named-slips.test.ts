@@ -71,6 +71,15 @@ it("the log names a write that refuses the client after it has changed rows, and
   expect(logged[0]?.place).toContain(placeOf("/late-refusal", "pool.write"));
 });
 
+it.each([
+  ["run", "Write db.prepare(sql).run(values)"],
+  ["transaction", "one transaction already"],
+])("the log says what takes the place of db.%s of other libraries", async (method, advice) => {
+  expect(await post(`/other-library/${method}`)).toBe("500");
+  await until(() => logged.length > 0);
+  expect(logged[0]?.err?.message).toContain(advice);
+});
+
 it("the log does not say that a write commits which the host undoes because it returns its reply", async () => {
   expect(await post("/returned-refusal")).toBe("500");
   await until(() => logged.some(({ err }) => err?.message.includes("or a reply")));
