@@ -70,6 +70,7 @@ export class PoolScheduler {
   #isReconcileDue = false;
   #nextReconcileMs = Number.NEGATIVE_INFINITY;
   #isEnding = false;
+  #isClosing = false;
 
   constructor(options: PoolSchedulerOptions) {
     this.#options = options;
@@ -175,6 +176,7 @@ export class PoolScheduler {
   }
 
   async close(): Promise<void> {
+    this.#isClosing = true;
     await Promise.all([...this.#lifecycles.values()].map((lifecycle) => lifecycle.close()));
     await Promise.all([...this.#executors.map((executor) => executor.stop()), ...this.#stopping]);
   }
@@ -324,8 +326,8 @@ export class PoolScheduler {
   #executorOf(id: string): PoolExecutor {
     const lifecycle = this.#lifecycles.get(id as PoolId);
     if (lifecycle?.failure) throw lifecycle.failure;
-    if (lifecycle?.executor) return lifecycle.executor;
-    // A host that stops has closed its pools already, and is still asked to take one over.
+    if (lifecycle?.executor && !this.#isClosing) return lifecycle.executor;
+    // A host that stops closes its pools, and is still asked to take one over.
     if (lifecycle)
       throw new HotspareError("HS_OPERATION_BUSY", { what: `pool ${id}`, first: "this host opens or closes it" });
     const accepted = [...this.#lifecycles.keys()].join(", ");

@@ -209,12 +209,13 @@ test("a host refuses messages for a pool that is not open with the reason", asyn
   });
 });
 
-test("a host reports a pool that it has already closed as busy, not as unknown", async () => {
+test("a host reports a pool that it closes or has closed as busy, not as unknown", async () => {
   await start(["a"]);
-  await scheduler.close();
-  await expect(scheduler.handlers.appended({ pool: A, slot: 1 }, parseNodeId("host-b"))).rejects.toMatchObject({
-    code: "HS_OPERATION_BUSY",
-  });
+  const ask = (): unknown => scheduler.handlers.appended({ pool: A, slot: 1 }, parseNodeId("host-b"));
+  const closed = scheduler.close();
+  await expect(ask()).rejects.toMatchObject({ code: "HS_OPERATION_BUSY" });
+  await closed;
+  await expect(ask()).rejects.toMatchObject({ code: "HS_OPERATION_BUSY" });
 });
 
 test("a host tells a new executor from the start that the vault is full", async () => {
