@@ -4,7 +4,6 @@
  */
 import type { Agent, ClientRequest, IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import type { TLSSocket } from "node:tls";
 import type { Clock } from "../../clock.ts";
 import { deadline } from "../../deadline.ts";
 import type { SignedHeaders } from "../../signature/message-signature.ts";
@@ -27,9 +26,9 @@ export interface ExchangeRequest {
   readonly agent: Agent;
   readonly clock: Clock;
   /**
-   * Whether the request may still arrive after the time limit. A connection with TLS then stays for the next request: its
-   * handshake goes on, or its late answer is read and forgotten. Otherwise each attempt would cost a busy node another
-   * handshake, which makes it busier, until it could never be reached again.
+   * Whether the request may still arrive after the time limit. Its connection then stays for the next request: its
+   * handshake goes on, or its late answer is read and forgotten. Otherwise each attempt would wait behind the earlier ones until a busy
+   * node accepts it, and with TLS cost another handshake. That makes the node busier, until it could never be reached again.
    */
   readonly mayArriveLate?: boolean;
   /** Called with the connection when it is chosen, and again if the exchange fails on it, or is rejected and ends it. */
@@ -78,9 +77,8 @@ export function exchange(options: ExchangeRequest): Promise<HttpExchangeResult> 
       if (socket !== null && awaitsLookup(socket))
         return fail("local", `the name ${address.host} was not looked up within ${Math.round(timeoutMs)} ms`);
       if (socket?.connecting === true) return fail("timeout", lateText("connection"));
-      const isOpen = socket !== null && (socket as Partial<TLSSocket>).encrypted === true;
       const goesOn =
-        options.mayArriveLate === true && isOpen && (awaitsHandshake(socket) || awaitLate(request, options));
+        options.mayArriveLate === true && socket !== null && (awaitsHandshake(socket) || awaitLate(request, options));
       if (!goesOn) return fail("timeout", late);
       // The caller learns nothing of what follows.
       resolve({ type: "failed", kind: "timeout", reason: late, connection: "new" });

@@ -15,6 +15,8 @@
  * nodes get through in between.
  */
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Socket } from "node:net";
+import { afterReading } from "../../after-reading.ts";
 import type { Clock } from "../../clock.ts";
 import { HotspareError, reasonOf, type ErrorCode } from "../../errors.ts";
 import { parseNodeId, type BootId, type NodeId } from "../../ids.ts";
@@ -132,21 +134,26 @@ export class MessageServer implements MessageReceiver {
   async #receive(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const proof: Proof = { verified: null, from: null };
     try {
-      this.#reply(response, { status: 200, body: await this.#answer(request, proof) }, proof);
+      const body = await this.#answer(request, proof);
+      if (body === null) response.destroy();
+      else this.#reply(response, { status: 200, body }, proof);
     } catch (error) {
       this.#reply(response, this.#refuse(error, request, proof), proof);
     }
   }
 
-  async #answer(request: IncomingMessage, proof: Proof): Promise<Buffer> {
+  /** Returns `null` for a heartbeat whose sender waits no more. */
+  async #answer(request: IncomingMessage, proof: Proof): Promise<Buffer | null> {
     const reason = refusedForm(request.headers);
     if (reason !== null) throw invalidSignature(reason);
     const name = messageIn(request);
     const bytes = await readBody(request, limitsOf(name).bytes);
     const { self, cluster, clock, handlers, protocol = PROTOCOL, vault } = this.#options;
     const receivedMs = clock.wallMs();
+    const hasQueued = this.#connections.isNew(request.socket);
     const verified = this.#authenticate(request, bytes, this.#keysFor(name));
     proof.verified = verified;
+    if (name === "heartbeat" && hasQueued && (await isClosed(request.socket))) return null;
     if (!Object.hasOwn(handlers, name)) {
       const accepted = Object.keys(handlers).join(", ");
       throw new HotspareError("HS_MESSAGE_INVALID", { field: "message", found: name, accepted });
@@ -260,6 +267,15 @@ interface Proof {
   verified: Verified | null;
   /** Id that the sender claims. */
   from: string | null;
+}
+
+/**
+ * Returns whether the sender has closed the connection behind its message. A busy node accepts connections late, and a report on
+ * many pools costs it more than all else. If it answered each sender that has given up, those that still wait would never have their turn.
+ */
+async function isClosed(socket: Socket): Promise<boolean> {
+  await new Promise<void>((resolve) => void afterReading(resolve));
+  return !socket.writable;
 }
 
 /** Returns the name as sent, which may be no message. */

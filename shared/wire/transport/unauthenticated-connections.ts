@@ -45,6 +45,11 @@ export class UnauthenticatedConnections {
     if (!this.isRejected(socket)) this.#states.set(socket, "proven");
   }
 
+  /** Returns whether the present message is the first one of its connection. Ask before `authenticate`. */
+  isNew(socket: Socket): boolean {
+    return this.#states.get(socket) !== "proven";
+  }
+
   reject(socket: Socket): void {
     this.#states.set(socket, "condemned");
   }

@@ -1,8 +1,8 @@
-/** Messages to a node that is too busy for its TLS handshakes. */
+/** Messages to a node that is too busy to accept connections, or for their TLS handshakes. */
 import { once } from "node:events";
 import { createServer, type AddressInfo, type Socket } from "node:net";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { systemSockets } from "../../../../shared/net/sockets.ts";
+import { systemSockets, type Sockets } from "../../../../shared/net/sockets.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
 import { TlsIdentity } from "../../../../shared/tls/tls-identity.ts";
 import { readTlsMaterial } from "../../../../shared/tls/tls-material.ts";
@@ -22,15 +22,18 @@ afterEach(async () => {
   for (const stop of stops.splice(0).toReversed()) await stop();
 });
 
-async function startNode(handlers: typeof HANDLERS) {
+const KINDS = ["with TLS", "without TLS"] as const;
+
+async function startNode(handlers: typeof HANDLERS, kind: (typeof KINDS)[number] = "with TLS") {
   const identity = new TlsIdentity(await readTlsMaterial("control", authority.issue("node")));
-  const sockets = new TlsSockets({
+  const secured = new TlsSockets({
     identity,
     under: systemSockets,
     clock: systemClock,
     names: "checked",
     onRefused: () => undefined,
   });
+  const sockets: Sockets = kind === "with TLS" ? secured : systemSockets;
   const about = { self: HOST, cluster: "demo", secret: SECRET, bootId: HOST_BOOT, clock: systemClock };
   const messages = new MessageServer({ ...about, handlers });
   const node = nodeServer({ messages, get: () => null });
@@ -84,14 +87,14 @@ class LimitClock extends HandClock {
   }
 }
 
-test("heartbeats that are answered late need no more handshakes, and leave room for a node that comes back", async () => {
+test.each(KINDS)("late heartbeats %s keep their connections, and leave room for a node that returns", async (kind) => {
   const waiting: (() => void)[] = [];
   let isBusy = false;
   const heartbeat: NonNullable<typeof HANDLERS.heartbeat> = async (body, _, receivedMs) => {
     if (isBusy) await new Promise<void>((resolve) => void waiting.push(resolve));
     return { report: REPORT, originMs: body.originMs, receivedMs, sentMs: receivedMs };
   };
-  const { node, sockets } = await startNode({ ...HANDLERS, heartbeat });
+  const { node, sockets } = await startNode({ ...HANDLERS, heartbeat }, kind);
   const dialled: Socket[] = [];
   const dial: typeof sockets.dial = (to) => {
     const socket = sockets.dial(to);
@@ -129,4 +132,46 @@ test("heartbeats that are answered late need no more handshakes, and leave room 
   await lateBeats(12);
   expect(dialled.filter((socket) => !socket.destroyed)).toHaveLength(8);
   for (const answer of waiting) answer();
+});
+
+test("a node that accepts connections late makes no report for the senders that have given up", async () => {
+  const asked: number[] = [];
+  const heartbeat: NonNullable<typeof HANDLERS.heartbeat> = async ({ originMs }, _, receivedMs) => {
+    asked.push(originMs);
+    return { report: REPORT, originMs, receivedMs, sentMs: receivedMs };
+  };
+  const { node } = await startNode({ ...HANDLERS, heartbeat }, "without TLS");
+  const queue: Socket[] = [];
+  const busy = createServer({ pauseOnConnect: true, allowHalfOpen: true }, (socket) => void queue.push(socket));
+  await once(busy.listen(0, "127.0.0.1"), "listening");
+  stops.push(() => busy.close());
+  const dialled: Socket[] = [];
+  const dial: Sockets["dial"] = (to) => {
+    const socket = systemSockets.dial(to);
+    dialled.push(socket);
+    return socket;
+  };
+  const client = startClient({ sockets: { ...systemSockets, dial } });
+  stops.push(() => client.close());
+  const to = { to: HOST, address: { host: "127.0.0.1", port: (busy.address() as AddressInfo).port } };
+  const beat = (originMs: number, signal: AbortSignal): Promise<unknown> =>
+    client.send("heartbeat", { ...to, body: { bootId: HOST_BOOT, originMs }, timeoutMs: 60_000, signal });
+
+  const impatient = new AbortController();
+  const given = [1, 2, 3].map((originMs) => beat(originMs, impatient.signal));
+  const patient = beat(4, new AbortController().signal);
+  await until(() => queue.length === 4 && dialled.every((socket) => socket.bytesWritten > 0 && !socket.writableLength));
+  impatient.abort();
+  await Promise.all([
+    ...given,
+    ...dialled.slice(0, 3).map((socket) => new Promise((ended) => socket.once("close", ended))),
+  ]);
+  const dropped = queue.slice(0, 3).map((socket) => new Promise((ended) => socket.once("close", ended)));
+  for (const socket of queue) {
+    node.emit("connection", socket);
+    socket.resume();
+  }
+  expect(await patient).toMatchObject({ type: "answer" });
+  await Promise.all(dropped);
+  expect(asked).toEqual([4]);
 });
