@@ -71,8 +71,17 @@ export const hostsBack = (hosts: readonly HostStatus[], around: Around): readonl
   ...hosts.filter(isOffline).map(bringBack),
 ];
 
-const startSilent = (hosts: readonly HostStatus[], around: Around): readonly Step[] =>
-  hosts.filter(isSilent).flatMap((host) => [...makeRoom(host.id, host.alarms), startHost(host, around)]);
+function startSilent(hosts: readonly HostStatus[], around: Around): readonly Step[] {
+  const silent = hosts.filter(isSilent);
+  const starts = silent.flatMap((host) => [...makeRoom(host.id, host.alarms), startHost(host, around)]);
+  return silent.filter(({ reason }) => reason === "missed").length > 1 ? [RULE_OUT_OVERLOAD, ...starts] : starts;
+}
+
+const RULE_OUT_OVERLOAD = step(
+  "Rule out an overload first.",
+  "Several hosts are silent at once. If their machines are only overloaded, do not restart them: that adds to the load. On one of them:",
+  "hotspare doctor",
+);
 
 export const isOffline = ({ offline = null }: HostStatus): boolean => offline !== null;
 

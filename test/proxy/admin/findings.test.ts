@@ -262,6 +262,12 @@ describe("the status page begins with", () => {
     ]);
   });
 
+  test("a look for an overload before any restart, if several hosts are silent and refuse no connection", () => {
+    const status = statusOf(followed().dead(B).dead(C).dead(A));
+    const [finding] = findings({ ...status, hosts: status.hosts.map((host) => ({ ...host, reason: "missed" })) });
+    expect(finding?.steps[0]).toMatchObject({ order: "Rule out an overload first.", command: "hotspare doctor" });
+  });
+
   test("an old vault that was put back, without the claim that nothing is lost", () => {
     const status = statusOf(followed());
     const pools = status.pools.map((pool) => ({ ...pool, state: "waiting" as const, primary: null }));
