@@ -12,14 +12,15 @@ const bundledThreads: Plugin = {
       : null,
 };
 
-/** `HOTSPARE_TESTS=slow npm test` runs the slower files in place of the quick ones. */
-const isSlow = process.env["HOTSPARE_TESTS"] === "slow";
+/** `HOTSPARE_TESTS=slow npm test` runs such a group in place of the quick files. */
+const GROUPS: Readonly<Record<string, readonly string[]>> = { slow: SLOW_TESTS, whole: LONG_TESTS.whole };
+const group = GROUPS[process.env["HOTSPARE_TESTS"] ?? ""];
 
 export default defineConfig({
   plugins: [bundledThreads],
   test: {
-    include: isSlow ? [...SLOW_TESTS] : ["test/**/*.test.ts"],
-    exclude: ["node_modules/**", "test/s3/**", ...(isSlow ? [] : Object.values(LONG_TESTS).flat())],
+    include: group ? [...group] : ["test/**/*.test.ts"],
+    exclude: ["node_modules/**", "test/s3/**", ...(group ? [] : Object.values(LONG_TESTS).flat())],
     globalSetup: "test/build-program.ts",
     // One generous limit for all. What waits for an event has a shorter one, which names the event: see `test/until.ts`.
     testTimeout: 300_000,

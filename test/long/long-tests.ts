@@ -81,6 +81,8 @@ export const LONG_TESTS = {
   /** Published servers, which are installed first. */
   programs: ["test/programs/*.test.ts"],
   benchmarks: ["test/bench/proxy-bench-run.test.ts"],
+  /** Whole clusters under faults, simulated and real. Each file takes a minute, and `.ci/run` runs them for every commit. */
+  whole: ["test/simulation/{,jobs/,members/}simulation.test.ts", "test/cluster/failover.test.ts"],
 } as const;
 
 /** Long tests that may run beside each other. `.ci/run` runs another quarter of them for each commit. */
