@@ -1,6 +1,6 @@
 /** Messages to a node that is too busy to accept connections, or for their TLS handshakes. */
 import { once } from "node:events";
-import { createServer, type AddressInfo, type Socket } from "node:net";
+import { connect, createServer, type AddressInfo, type Socket } from "node:net";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { systemSockets, type Sockets } from "../../../../shared/net/sockets.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
@@ -174,4 +174,48 @@ test("a node that accepts connections late makes no report for the senders that 
   expect(await patient).toMatchObject({ type: "answer" });
   await Promise.all(dropped);
   expect(asked).toEqual([4]);
+});
+
+test("a node that reads a connection with TLS late makes no report for a sender that has given up", async () => {
+  const asked: number[] = [];
+  const heartbeat: NonNullable<typeof HANDLERS.heartbeat> = async ({ originMs }, _, receivedMs) => {
+    asked.push(originMs);
+    return { report: REPORT, originMs, receivedMs, sentMs: receivedMs };
+  };
+  const { node, sockets } = await startNode({ ...HANDLERS, heartbeat });
+  const dropped = Promise.withResolvers<void>();
+  // The node gets the client's first message at once, and all others together with the end of the connection.
+  const held: Buffer[] = [];
+  const busy = createServer({ allowHalfOpen: true }, (sender) => {
+    const onward = connect((node.address() as AddressInfo).port, "127.0.0.1");
+    onward.on("data", (bytes) => sender.writable && sender.write(bytes)).on("error", () => undefined);
+    onward.once("close", () => dropped.resolve());
+    sender.once("data", (hello) => {
+      onward.write(hello);
+      sender.on("data", (bytes: Buffer) => void held.push(bytes));
+    });
+    sender.on("error", () => undefined).once("close", () => onward.end(Buffer.concat(held)));
+    sender.once("end", () => sender.destroy());
+  });
+  await once(busy.listen(0, "127.0.0.1"), "listening");
+  stops.push(() => busy.close());
+  const requested: string[] = [];
+  node.on("request", ({ url = "" }) => void requested.push(url));
+  const client = startClient({ sockets });
+  stops.push(() => client.close());
+
+  const impatient = new AbortController();
+  const given = client.send("heartbeat", {
+    to: HOST,
+    address: { host: "127.0.0.1", port: (busy.address() as AddressInfo).port },
+    body: { bootId: HOST_BOOT, originMs: 1 },
+    timeoutMs: 60_000,
+    signal: impatient.signal,
+  });
+  await until(() => held.length > 0);
+  await new Promise<void>((resolve) => void afterReading(resolve));
+  impatient.abort();
+  await Promise.all([given, dropped.promise]);
+  expect(requested).toEqual([expect.stringContaining("heartbeat")]);
+  expect(asked).toEqual([]);
 });
