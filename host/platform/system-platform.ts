@@ -1,4 +1,5 @@
 /** The real parts of a host: threads and processes for everything that may hang or take long, and its network. */
+import { availableParallelism } from "node:os";
 import { proveBackup } from "../backup/prove-backup.ts";
 import { BackupWorker } from "../backup/backup-worker.ts";
 import { systemClock } from "../../shared/system-clock.ts";
@@ -43,6 +44,7 @@ export const systemPlatform = (networks: HostNetworks): HostPlatform => ({
   callHook: (call) => callHook(call, { clock: systemClock, env: process.env }),
   startSchemaProcess,
   startWorker,
+  cores: availableParallelism(),
   openExecutor: (options) => new ThreadExecutor(options),
   connect: (options) => new MessageClient({ ...options, sockets: networks.sockets.control }),
   warmUp: (options) => warmUp({ ...options, sockets: networks.own("data") }),

@@ -22,6 +22,8 @@ export interface PoolPlatform {
 
 export interface ExecutorPlatform extends PoolPlatform {
   openVault(options: ThreadedVaultOptions): HostVault;
+  /** Number of cores that the host may use. */
+  readonly cores: number;
   /** Creates an executor with its own thread; `null`: all pools run on the main thread. */
   readonly openExecutor: ((options: ThreadExecutorOptions) => MeteredExecutor) | null;
 }

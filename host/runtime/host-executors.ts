@@ -7,6 +7,7 @@ import type { AppListener } from "../app/http/app-listener.ts";
 import type { LoadedApp } from "../app/app.ts";
 import type { ConnectionRouter } from "../app/http/connection-router.ts";
 import { ImageThreadLimit } from "../checkpoint/image-thread-limit.ts";
+import { threadLimitOf } from "../core/policy/thread-limit.ts";
 import { PoolScheduler } from "./pool-scheduler.ts";
 import { InlineExecutor } from "./inline-executor.ts";
 import type { VaultCapabilities } from "../vault/vault-capabilities.ts";
@@ -46,7 +47,7 @@ export class HostExecutors {
       self: own.id,
       config,
       main,
-      threads: own.threads,
+      threadsFor: (pools) => threadLimitOf(own, pools, options.platform.cores),
       openThread,
       turns: amongPools.handovers,
       clock,

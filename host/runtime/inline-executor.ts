@@ -23,7 +23,7 @@ export interface InlineExecutorOptions extends Omit<
 > {
   /** Initial configuration. */
   readonly config: Config;
-  readonly platform: Omit<ExecutorPlatform, "openExecutor">;
+  readonly platform: Omit<ExecutorPlatform, "openExecutor" | "cores">;
   /** Passes requests to the applications of these pools. */
   readonly listener: Pick<AppListener, "add" | "remove">;
 }

@@ -26,8 +26,8 @@ export interface PoolSchedulerOptions {
   readonly config: Config;
   /** The executor of the main thread. */
   readonly main: PoolExecutor;
-  /** Maximum number of executors with their own thread; further pools share them. */
-  readonly threads: number;
+  /** Returns the maximum number of executors with their own thread for so many pools; further pools share them. */
+  readonly threadsFor: (pools: number) => number;
   /**
    * Creates an executor with its own thread; `onEnded` is called when it has crashed. `null`: this host has no such
    * threads.
@@ -243,7 +243,7 @@ export class PoolScheduler {
   #chooseExecutor(): PoolExecutor {
     if (!this.#hasThreads) return this.#options.main;
     const [emptiest] = [...this.#threads].toSorted(([, a], [, b]) => a - b);
-    const isFull = this.#threads.size >= this.#options.threads;
+    const isFull = this.#threads.size >= this.#options.threadsFor(this.#lifecycles.size);
     const executor = isFull && emptiest !== undefined ? emptiest[0] : this.#openThreadExecutor();
     this.#threads.set(executor, (this.#threads.get(executor) ?? 0) + 1);
     return executor;

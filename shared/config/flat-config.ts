@@ -62,7 +62,13 @@ const WHOLE: ReadonlyMap<string, SettingKey> = new Map(
  */
 export const fieldsOf = (value: object): string[] => Object.keys(value).filter((field) => !NO_SETTINGS.has(field));
 
-const NO_SETTINGS: ReadonlySet<string> = new Set(["hash", "app", "writtenPreferred", "poolDefaults"]);
+const NO_SETTINGS: ReadonlySet<string> = new Set([
+  "hash",
+  "app",
+  "writtenPreferred",
+  "areThreadsWritten",
+  "poolDefaults",
+]);
 
 /** Returns the configuration without its file name and hash. */
 export const sectionsOf = (config: Omit<Config, "hash">): object =>

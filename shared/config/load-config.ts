@@ -107,7 +107,11 @@ function cureOfAbsent(file: string): string {
 }
 
 function assemble(values: ConfigValues): Omit<Config, "hash"> {
-  const hosts = values.entries("hosts");
+  const hosts = values
+    .entries("hosts")
+    .map((host, at) =>
+      values.isWritten("hosts[].threads", at) ? { ...host, areThreadsWritten: true as const } : host,
+    );
   const pools = Array.from({ length: values.length("pools") }, (_, at) => poolAt(values, at, hosts));
   const main = { ...poolAt(values, pools.length, hosts), id: parsePoolId("main") };
   const { cluster, secret: writtenSecret, vault, tls: writtenTls, ...rest } = values.section("");

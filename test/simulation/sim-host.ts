@@ -214,6 +214,7 @@ export class SimHost implements Receiver {
         return new SimWorker(jobs.kinds, options, { world: this.#world, life, clock: this.machine.clock(life) });
       },
       attest: () => Promise.resolve({ type: "failed", reason: "simulated" }),
+      cores: 1,
       openExecutor: null,
       connect: () => new SimTransport(this.#world, this.id, { life, clock: this.machine.clock(life) }, this.#receivers),
       warmUp: () => Promise.resolve(),

@@ -112,7 +112,11 @@ export interface ProxyConfig extends Section<"proxies[]."> {
 
 /** An address that one of the proxies holds, so that clients need only one. */
 export type FloatingAddress = Section<"addresses[].">;
-export type HostConfig = Section<"hosts[].">;
+
+export interface HostConfig extends Section<"hosts[]."> {
+  /** Absent: `threads` is the default, of which a small machine with many pools uses less. */
+  readonly areThreadsWritten?: true;
+}
 
 export interface PoolConfig extends Section<"pools[]."> {
   /** The application as written, which is equal on all machines; `app` is the absolute path of a module. */

@@ -121,7 +121,7 @@ export const SETTINGS = {
   ),
   "hosts[].candidate": withDefault(flag, true, { text: "Whether the host may ever take over." }),
   "hosts[].threads": withDefault(count(0, 256), 16, {
-    text: "Largest number of threads for the pools, if there are several; pools share them. 0: all pools run on the main thread.",
+    text: "Largest number of threads for the pools, if there are several; pools share them. Without this key a small machine with more than 32 pools [uses fewer](pools.md#what-they-share-and-cost). 0: all pools run on the main thread.",
     reload: "own",
     local: true,
   }),

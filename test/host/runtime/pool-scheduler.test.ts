@@ -22,6 +22,7 @@ const ALARM = `HS_APP_INVALID: ${broken.message}`;
 const ended = new HotspareError("HS_INTERNAL", { what: "its thread ended" });
 
 const MAX_THREADS = 4;
+const MANY_POOLS = 20;
 
 let clock: HandClock;
 let main: TestExecutor;
@@ -61,7 +62,7 @@ async function start(ids: readonly string[], withThreads: "threads" | "no thread
     self: parseNodeId("host-a"),
     config: configWith(ids),
     main,
-    threads: MAX_THREADS,
+    threadsFor: (pools) => (pools > MANY_POOLS ? 2 : MAX_THREADS),
     openThread: withThreads === "threads" ? openThread : null,
     turns: new PoolTurns(HANDOVERS, clock),
     clock,
@@ -95,6 +96,13 @@ test("a host runs one pool on its main thread, and several pools in one thread e
 test("a host lets very many pools share threads evenly", async () => {
   await start(Array.from({ length: 3 * MAX_THREADS }, (_, at) => `p${at}`));
   expect(threads.map((executor) => poolsOf(executor).length)).toEqual(Array.from({ length: MAX_THREADS }, () => 3));
+});
+
+test("a host that gets many pools at once opens only the threads for their whole number", async () => {
+  await start(["a", "b"]);
+  scheduler.configure(configWith(["a", "b", ...Array.from({ length: MANY_POOLS }, (_, at) => `p${at}`)]));
+  await settled();
+  expect(threads.map((executor) => poolsOf(executor).length)).toEqual([11, 11]);
 });
 
 test("a host opens an added pool and closes a removed one, without an effect on the others", async () => {
