@@ -18,6 +18,8 @@ const PROXIES = ["proxy-1", "proxy-2"] as const;
 const IDLE_POOLS = Array.from({ length: 99 }, (_, at) => `idle-${at + 1}`);
 /** Ends with this process, also if that is killed. */
 const SPIN = `while kill -0 ${process.pid}; do :; done`;
+/** So many connections waited at each host of an overloaded cluster that did not recover. */
+const PILE = 300;
 const PATIENCE = { everyMs: 500 };
 /** On two cores the busy processes leave each node a tenth of one. */
 const STARVED = { ...PATIENCE, limitMs: 400_000 };
@@ -31,7 +33,7 @@ const TLS = `tls: { control: ${FILES}, data: ${FILES} }\n`;
 test.each([
   { connections: "without TLS", extra: "", busy: 0 },
   { connections: "with TLS", extra: TLS, busy: 0 },
-  { connections: "with TLS, on members, in four threads", extra: TLS, busy: 0, onMembers: true, threads: 4 },
+  { connections: "with TLS, on members, in the default threads", extra: TLS, busy: 0, onMembers: true },
   { connections: "with TLS, on members, in 16 threads", extra: TLS, busy: 0, onMembers: true, threads: 16 },
   { connections: "without TLS, on members, in 16 threads", extra: "", busy: 0, onMembers: true, threads: 16 },
   { connections: "without TLS, beside twelve busy processes", extra: "", busy: 12 },
@@ -45,7 +47,7 @@ test.each([
     ...(shape.onMembers && { onMembers: true }),
   });
   onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
-  // Each thread has its own connections to the members. docs/pools.md advises four for few cores; the default is 16.
+  // Each thread has its own connections to the members. By default a machine with two cores opens four.
   const { threads } = shape;
   if (threads !== undefined)
     writeFileSync(nodes.config, readFileSync(nodes.config, "utf8").replaceAll("mode: ", `threads: ${threads}, mode: `));
@@ -81,6 +83,47 @@ test.each([
   await served(1 + IDLE_POOLS.length);
   await emptyFullestHost(nodes, "stop", (host) => nodes.signal(host, "SIGTERM"));
 });
+
+test.each([
+  ["without TLS", ""],
+  ["with TLS", TLS],
+])(
+  "hosts with 100 pools work off the heartbeats that have piled up %s, beside twelve busy processes",
+  async (connections, tls) => {
+    const lines = IDLE_POOLS.map((id) => `  - { id: ${id}, routes: [{ host: ${id}.test }] }\n`);
+    const nodes = await Nodes.make({
+      hosts: 3,
+      proxies: 3,
+      extra: `${tls}pools:\n  - { id: busy }\n${lines.join("")}`,
+    });
+    onTestFinished(({ task }) => nodes.end({ keep: task.result?.state === "fail" }));
+    nodes.startAll();
+    await allServed(nodes, 100, STARVED);
+    const writers = await startWriters(nodes, SPACE);
+    await until(() => writers.acknowledged.length > 0);
+
+    for (const host of nodes.hosts.keys()) await nodes.signal(host, "SIGSTOP");
+    await until(() => [...nodes.hosts.values()].every(({ control }) => waitingAt(control) >= PILE), STARVED);
+    const busy = Array.from({ length: 12 }, () => spawn("sh", ["-c", SPIN], { stdio: "ignore" }));
+    onTestFinished(() => busy.forEach((one) => one.kill("SIGKILL")));
+    const before = writers.acknowledged.length;
+    const begun = performance.now();
+    for (const host of nodes.hosts.keys()) await nodes.signal(host, "SIGCONT");
+    await until(() => [...nodes.hosts.values()].every(({ control }) => waitingAt(control) === 0), STARVED);
+    const workedS = (performance.now() - begun) / 1000;
+    await until(() => writers.acknowledged.length > before + 10, STARVED);
+    await allServed(nodes, 100, STARVED);
+    process.stderr.write(
+      `${PILE} connections at each host ${connections}: accepted after ${workedS.toFixed(0)} s, all pools served after ${((performance.now() - begun) / 1000).toFixed(0)} s\n`,
+    );
+
+    await writers.stop();
+    const stored = await documentIds(nodes.url(), SPACE);
+    expect(stored).toEqual(expect.arrayContaining(writers.acknowledged.map(({ id }) => id)));
+    expect(nodes.unexpectedEnds).toEqual([]);
+  },
+  1_200_000,
+);
 
 test("99 pools whose schema entry writes rows are added: their processes do not pile up, and no pool moves", async () => {
   const app = join(import.meta.dirname, "versioned-app.ts");
@@ -166,6 +209,13 @@ test.each([
   },
   1_200_000,
 );
+
+/** Returns how many connections wait until the listener at this port accepts them. */
+function waitingAt(port: number): number {
+  const local = port.toString(16).toUpperCase().padStart(4, "0");
+  const listener = new RegExp(`:${local} 0+:0000 0A \\w+:(\\w+)`);
+  return Number.parseInt(listener.exec(readFileSync("/proc/net/tcp", "latin1"))?.[1] ?? "", 16);
+}
 
 /** Waits until all proxies report that this many pools are served, each with so many standbys. */
 const allServed = (nodes: Nodes, count: number, patience: typeof PATIENCE, followers = 2): Promise<void> =>
