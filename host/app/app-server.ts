@@ -211,8 +211,15 @@ export class AppServer {
 
 /** Unless the application does. Fastify allows one such handler, and has no way to ask for it. */
 function answerUnknownRoutes(fastify: FastifyInstance): void {
+  // An application may have only jobs, so the log speaks of its routes only when a client asks for one.
+  let isUntold = fastify.printRoutes() === "(empty tree)";
+  const reason = "add them to the `app` that your function gets. The host does not serve a Fastify() of your own";
   try {
-    fastify.setNotFoundHandler(sendNotFound);
+    fastify.setNotFoundHandler((request, reply) => {
+      if (isUntold) fastify.log.warn({ reason }, "the application has no routes");
+      isUntold = false;
+      sendNotFound(request, reply);
+    });
   } catch (error) {
     if (!reasonOf(error).includes("already set")) throw error;
   }

@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Readable } from "node:stream";
+import Fastify from "fastify";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { AppServer } from "../../../host/app/app-server.ts";
@@ -71,6 +72,17 @@ it.each<[string, App]>([
   await own.close();
   const reason = expect.stringMatching(/^remove the call at \/.*app-error\.test\.ts:\d+:\d+\. The host listens/);
   expect(lines).toContainEqual(expect.objectContaining({ msg: "the application calls listen", reason }));
+});
+
+it("the host's log says once that an application with a Fastify() of its own has no routes", async () => {
+  const astray: App = () => void Fastify().get("/todos", () => []);
+  const app = { name: "test", register: astray, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  onTestFinished(() => own.close());
+  expect((await server.fastify.inject("/todos")).statusCode).toBe(404);
+  expect(lines).toEqual([]);
+  for (const path of ["/todos", "/other"]) expect((await own.fastify.inject(path)).statusCode).toBe(404);
+  expect(lines).toMatchObject([{ msg: "the application has no routes", reason: expect.stringContaining("Fastify()") }]);
 });
 
 it.each([
