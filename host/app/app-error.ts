@@ -5,7 +5,7 @@
 import { Readable } from "node:stream";
 import { LogController, type FastifyError, type FastifyReply, type FastifyRequest } from "fastify";
 import { HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
-import { STATUS_CODES } from "../../shared/net/node-http.ts";
+import { STATUS_CODES, validateHeaderName, validateHeaderValue } from "../../shared/net/node-http.ts";
 import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../shared/wire/headers.ts";
 import { makeProblem, problemOf, PROBLEM_TYPE, type Problem } from "../../shared/wire/problem.ts";
@@ -36,7 +36,22 @@ export function sendErrorResponse(
   if (!isLogged) logIfMistake(error, request, problem.status);
   // Such as `retry-after` of a 429.
   if (statusOf(error) !== null) void reply.headers(fieldsOf(error));
+  removeInvalidHeaders(reply);
   sendProblem(reply, problem);
+}
+
+/** Such a header would make the answer to its own error fail, too, and Fastify would then send the text of that error. */
+function removeInvalidHeaders(reply: FastifyReply): void {
+  for (const [name, value] of Object.entries(reply.getHeaders())) {
+    try {
+      validateHeaderName(name);
+      validateHeaderValue(name, String(value));
+    } catch {
+      reply.removeHeader(name);
+      // The failed attempt has left its own, such as "OK".
+      reply.raw.statusMessage = "";
+    }
+  }
 }
 
 /** An error of an HTTP client has all headers of another server's answer, so only those that belong to a refusal count. */
@@ -135,13 +150,6 @@ export function logPipedObjects(source: Readable, request: FastifyRequest, { raw
   raw.once("close", () => {
     if (raw.errored instanceof TypeError) logFailure(request, raw.errored, raw.errored);
   });
-}
-
-/** This hook is for applications without a schema. Their authors see the `create table`, and miss that `export` is absent. */
-export function explainMissingTable(_request: unknown, _reply: unknown, error: unknown, done: () => void): void {
-  if (error instanceof Error && /^no such table: \S+$/.test(error.message))
-    error.message += ". The application exports no schema. Write `export const schema`";
-  done();
 }
 
 export function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {

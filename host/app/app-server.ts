@@ -24,7 +24,6 @@ import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
 import {
-  explainMissingTable,
   logFailure,
   logHandledError,
   logKeptRefusal,
@@ -100,7 +99,7 @@ export class AppServer {
   /** Loads the application into a server. @throws {HotspareError} HS_APP_INVALID if it fails to register */
   static async create(options: AppServerOptions): Promise<AppServer> {
     const server = new AppServer(options);
-    const slips = new SlipLog(options.log);
+    const slips = new SlipLog(options.log, { hasSchema: options.app.schema.length > 0 });
     const registration = new Registration();
     const tell = (slip: Slip): void => {
       slips.failed(slip, null);
@@ -141,7 +140,6 @@ export class AppServer {
       });
     }
     onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
-    if (options.app.schema.length === 0) server.fastify.addHook("onError", explainMissingTable);
     warnOfListening(server.fastify, options.log, () => !registration.isOver);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));
@@ -301,6 +299,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     };
   });
   fastify.addHook("onError", (request, reply, error, done) => {
+    slips.explain(error);
     // Fastify cannot send the error then, and would blame a missing `return`.
     if (reply.raw.headersSent && !reply.sent) reply.log = reply.log.child({}, { level: "error" });
     const scope = pool.scopeOf(request);

@@ -4,8 +4,17 @@
  */
 import type * as Http from "node:http";
 
-export const { Agent, IncomingMessage, METHODS, STATUS_CODES, createServer, get, request } =
-  process.getBuiltinModule("node:http");
+export const {
+  Agent,
+  IncomingMessage,
+  METHODS,
+  STATUS_CODES,
+  createServer,
+  get,
+  request,
+  validateHeaderName,
+  validateHeaderValue,
+} = process.getBuiltinModule("node:http");
 
 /** A file that needs such a class as a value and as a type imports both from here. */
 export type Agent = Http.Agent;

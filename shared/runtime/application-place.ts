@@ -126,13 +126,17 @@ export function noteCaller(error: unknown, trace: CallTrace | null): void {
 
 /**
  * File and line of the application that is nearest to the error, also behind code of Hotspare; else those of the call
- * that failed with it; `null`: unknown.
+ * that failed with it; else those of its cause, as for `fetch`; `null`: unknown.
  */
-export function nearestPlace(error: unknown): string | null {
+export function nearestPlace(error: unknown, causes = MAX_CAUSES): string | null {
   if (typeof error !== "object" || error === null) return null;
   const ofCall = foreignPlace(callers.get(error));
-  return isOfBatch(error) ? (ofCall ?? foreignPlace(error)) : (foreignPlace(error) ?? ofCall);
+  const place = isOfBatch(error) ? (ofCall ?? foreignPlace(error)) : (foreignPlace(error) ?? ofCall);
+  return place ?? (causes > 0 && "cause" in error ? nearestPlace(error.cause, causes - 1) : null);
 }
+
+/** An error may be its own cause. */
+const MAX_CAUSES = 3;
 
 /** The store refuses a write after its function has ended. That stack ends at whoever began the batch. */
 const isOfBatch = ({ code, stack = "" }: Partial<NodeJS.ErrnoException>): boolean =>

@@ -70,6 +70,7 @@ export class SlipLog {
   readonly keys = new DoubtfulKeys((found) => this.#log.warn(found, KEY_DOUBTFUL));
   readonly files = new UnnamedFiles();
   readonly #log: Pick<Log, "error" | "warn">;
+  readonly #hasSchema: boolean;
   readonly #places = new Set<string>();
   #lookups = 0;
   readonly #returns = new Set<string>();
@@ -77,12 +78,20 @@ export class SlipLog {
   readonly #routes = new Set<string>();
   #responses = 0;
 
-  constructor(log: Pick<Log, "error" | "warn">) {
+  constructor(log: Pick<Log, "error" | "warn">, { hasSchema }: { readonly hasSchema: boolean }) {
     this.#log = log;
+    this.#hasSchema = hasSchema;
+  }
+
+  /** The author of an application without a schema sees the `create table`, and misses that `export` is absent. */
+  explain(error: unknown): void {
+    if (!this.#hasSchema && error instanceof Error && /^no such table: \S+$/.test(error.message))
+      error.message += ". The application exports no schema. Write `export const schema`";
   }
 
   /** `request`: a text for a WebSocket; `null` for a timer or a listener. */
   failed({ call, place, failure, isAwaited, isNested }: Slip, request: FastifyRequest | string | null): void {
+    this.explain(failure?.error);
     const route = place === null && request !== null && typeof request === "object" ? placeOfRoute(request) : undefined;
     const fields = { err: failure?.error, call, place, route, isAwaited, isNested, ...fieldsOf(request) };
     this.#log.error(fields, call === OWN_CALLBACK ? CALLBACK_FAILED : SLIP_FAILED);
@@ -90,6 +99,7 @@ export class SlipLog {
 
   /** `request`: method and path; `null`: none. */
   inside(error: unknown, request: string | null): void {
+    this.explain(error);
     this.#log.error({ err: error, place: nearestPlace(error), request }, SLIP_INSIDE);
   }
 

@@ -1,4 +1,4 @@
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { once } from "node:events";
 import { createServer, request } from "node:http";
@@ -8,6 +8,7 @@ import Fastify from "fastify";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { AppServer } from "../../../host/app/app-server.ts";
+import { SlipLog } from "../../../host/app/calls/slip-log.ts";
 import type { App } from "../../../host/app/app.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
@@ -26,6 +27,14 @@ const register: App = (app) => {
   });
   app.get("/object", () => Promise.reject({ statusCode: 404, message: "no such order" }));
   app.get("/status", () => Promise.reject({ statusCode: 403 }));
+  app.get("/fetch", async () => {
+    await fetch("/relative");
+  });
+  app.get<{ Querystring: { name: string; value: string; fails?: string } }>("/header", ({ query }, reply) => {
+    reply.header("x-good", "yes").header(query.name, query.value);
+    if (query.fails !== undefined) throw new Error("a bug");
+    return "ok";
+  });
   app.get("/report/:id", () => {
     throw new Error("a bug");
   });
@@ -92,6 +101,44 @@ it.each([
   const answer = await server.fastify.inject(url);
   expect([answer.statusCode, answer.json()]).toMatchObject([status, { code: `HTTP_${status}`, detail }]);
   expect(lines).toEqual([]);
+});
+
+it("the log names the line of a failed fetch, which only the cause of its error has", async () => {
+  await server.fastify.inject("/fetch");
+  const line =
+    readFileSync(import.meta.filename, "utf8")
+      .split("\n")
+      .indexOf('    await fetch("/relative");') + 1;
+  expect(lines).toMatchObject([{ place: expect.stringContaining(`app-error.test.ts:${line}:`) }]);
+  expect(lines[0]).not.toHaveProperty("isOfRoute");
+});
+
+it.each([
+  { name: "x-name", value: "Zoë €" },
+  { name: "x-name", value: "a\r\nb" },
+  { name: "x name", value: "a" },
+  { name: "x-name", value: "€", fails: "yes" },
+])("a response with an invalid header becomes a problem document: %o", async (query) => {
+  const listener = createServer((request, response) => server.handle(request, response)).listen(0, "127.0.0.1");
+  onTestFinished(() => void listener.close());
+  await once(listener, "listening");
+  const search = new URLSearchParams(Object.entries(query));
+  const answer = await fetch(
+    `http://127.0.0.1:${(listener.address() as AddressInfo).port}/header?${search.toString()}`,
+  );
+  expect([answer.status, answer.statusText, await answer.json()]).toMatchObject([
+    500,
+    "Internal Server Error",
+    { code: "HS_INTERNAL" },
+  ]);
+  expect(answer.headers.get("x-good")).toBe("yes");
+  expect(lines).toMatchObject([{ msg: "a request failed" }]);
+});
+
+it("the log says that an application lacks the export of its schema also if an await is missing", () => {
+  const failure = { error: new Error("no such table: note") };
+  new SlipLog(log, { hasSchema: false }).failed({ call: "pool.write", place: "app.ts:4:40", failure }, null);
+  expect(JSON.stringify(lines)).toContain("no such table: note. The application exports no schema");
 });
 
 it("the log says that an application without a schema lacks the export, if a table is missing", async () => {
