@@ -42,7 +42,7 @@ async function startOn(seen: Vault): Promise<void> {
     turns: new PoolTurns(HANDOVERS, clock),
     config: configOf(EXAMPLE),
     main: executor,
-    threads: 0,
+    threadsFor: () => 0,
     openThread: null,
   });
   operations = new Operations({
