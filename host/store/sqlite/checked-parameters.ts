@@ -92,7 +92,9 @@ function isNamedList(value: object, sql: string, others: number): value is Reado
   const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
   if (!isPlain || !sql.includes("?")) return isPlain;
   const { values, names } = placesIn(sql);
-  return values <= others || Object.keys(value).some((key) => names.length > 0 || /^\??\d+$/.test(key));
+  // Other values fill ?1, ?2 from the first place on, so beside them keys such as 3 are ids of the application.
+  const numbered = others === 0 ? /^\??\d+$/ : /^\?\d+$/;
+  return values <= others || Object.keys(value).some((key) => names.length > 0 || numbered.test(key));
 }
 
 function boundList(list: Readonly<Record<string, Parameter>>): Parameter {

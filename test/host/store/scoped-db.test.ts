@@ -177,6 +177,14 @@ describe("a statement", () => {
     expect(valueOf(only("select ?1 as v", { "?1": 7 }))).toEqual({ v: 7 });
   });
 
+  it("refuses an object with numbers as keys before further values, which would move to the places before their own", () => {
+    const selected = (...values: readonly unknown[]): ReturnType<typeof replicas.write> =>
+      replicas.write((db) => db.prepare("select ?1 as cart, ?2 as name, ?3 as town").get(...(values as never[])));
+    for (const cart of [{ 3: 1 }, { 1: 2 }, { 17: 1 }])
+      expect(errorOf(selected(cart, "ann", "Ulm")).message).toContain("Value 1 of an SQL statement is an object");
+    expect(valueOf(selected({ 1: "a", 2: "b", 3: "c" }))).toEqual({ cart: "a", name: "b", town: "c" });
+  });
+
   it("refuses the memory behind a small Buffer, which has the bytes of other requests, too", () => {
     const stored = replicas.write((db) =>
       db.prepare("insert into t values (9, ?)").run(Buffer.from("a").buffer as never),
