@@ -21,6 +21,7 @@ import { readMachine } from "./own-processes.ts";
 import { readDisks } from "./read-disks.ts";
 import { statusText } from "./status-text.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
+import { LATE } from "../../../shared/wire/transport/send-failure.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { isServedElsewhere } from "../../../proxy/status/findings/reach-findings.ts";
@@ -143,12 +144,15 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason: `${reason}${doubt}` });
 }
 
-/** A node whose TLS handshake fails is running, and a restart would not help it. */
+/** A node whose TLS handshake fails is running, and so is one that answers late. A restart would help neither. */
 function silenceText({ hosts }: ClusterStatus): string {
   const running = hosts.find(({ health, reason }) => health === "unknown" && reason !== null);
-  return running === undefined
+  if (running !== undefined)
+    return `${running.id} listens, but the connection fails: ${running.reason}. Run hotspare doctor`;
+  const late = hosts.find(({ reason }) => LATE.test(reason ?? ""));
+  return late === undefined
     ? "none of them answers"
-    : `${running.id} listens, but the connection fails: ${running.reason}. Run hotspare doctor`;
+    : `${late.id} accepts connections, but does not answer in time. The machines may only be busy: run hotspare doctor before you restart anything`;
 }
 
 /** Clients of an address that no proxy has reach nothing, however well the pools are. */

@@ -34,3 +34,6 @@ export function connectionFailure(
   if (code.startsWith("HPE_")) return "invalid";
   return KINDS[code] ?? "unreachable";
 }
+
+/** The reason of a `timeout` on an open connection: the machine runs, and its node is busy or hangs. */
+export const LATE = /^no complete response within /;

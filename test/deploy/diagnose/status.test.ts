@@ -3,6 +3,7 @@ import type { AddressInfo } from "node:net";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeAll, describe, expect, test } from "vitest";
+import { systemClock } from "../../../shared/system-clock.ts";
 import { freePorts } from "../../cluster/free-ports.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { hotspare, type Shown } from "../console.ts";
@@ -724,6 +725,15 @@ describe("status", () => {
     const { code, out, err } = await status(configOf([await nobody()], [await nobody()]));
     expect([code, err]).toEqual([69, expect.stringContaining("(HS_UNREACHABLE)")]);
     expect(out).toMatch(/main\s+unknown/);
+  });
+
+  test("says that a host which accepts connections and stays silent may only be busy", async () => {
+    const silent = createServer(() => undefined);
+    servers.push(silent);
+    await new Promise((resolve) => silent.listen(0, "127.0.0.1", () => resolve(null)));
+    const file = configOf([await nobody()], [(silent.address() as AddressInfo).port]);
+    const { code, err } = await hotspare(["status", "--config", file], { clock: systemClock });
+    expect([code, err]).toEqual([69, expect.stringMatching(/host-1 accepts connections, .* may only be busy/)]);
   });
 
   test.each([

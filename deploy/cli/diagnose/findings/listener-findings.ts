@@ -1,4 +1,5 @@
 /** Checks whether the right node answers at each configured address. Pure. */
+import { LATE } from "../../../../shared/wire/transport/send-failure.ts";
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import type { DoctorFacts, HostFacts, MachineFacts, ProxyFacts, Refusal } from "./facts.ts";
 import { INSTALLED } from "../../terminal/command.ts";
@@ -195,8 +196,6 @@ function refusalFinding(
 
 const RENAMED =
   "if you have changed `cluster` in the file, write the old name again, and restart nothing: nodes with different names reject one another. Otherwise another cluster uses this address";
-
-const LATE = /^no complete response within /;
 
 /** Of each processor so many threads may want a turn before a node may answer too late. */
 const BUSY = 2;
