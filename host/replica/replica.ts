@@ -141,7 +141,7 @@ export class Replica implements PoolAccess {
   #events: ReplicaEvent[] = [];
   #stepping = false;
   /** Whether this host steps down and refuses orders. */
-  #isStopping = false;
+  #closesBecause: string | null = null;
   #isStopped = false;
   /** Log time at which this host last began to serve. */
   #servesSinceMs = 0;
@@ -234,13 +234,13 @@ export class Replica implements PoolAccess {
   }
 
   /**
-   * Refuses orders from now on, because the host is about to stop. It has the newest state, and would otherwise be the
-   * first to get its own pool back.
+   * Refuses orders from now on, because the pool is about to close here. It has the newest state, and would otherwise be the
+   * first to get its own pool back. Operators see the cause.
    */
-  stopAcceptingOrders(): void {
-    if (this.#isStopping) return;
-    this.#isStopping = true;
-    this.#orders.end(this.fence);
+  stopAcceptingOrders(cause = STOPS): void {
+    if (this.#closesBecause !== null) return;
+    this.#closesBecause = cause;
+    this.#orders.end(this.fence, cause);
   }
 
   /** Stops. If the host serves, it first publishes a `release`, so that another host follows at once. */
@@ -370,8 +370,8 @@ export class Replica implements PoolAccess {
       ...(program !== null && { program: this.serving ? withObstacle(program, this.#effects.copy.obstacle) : program }),
     };
     const report = this.serving ? { ...known, ...this.#servingReport() } : known;
-    if (!this.#isStopping) return report;
-    return { ...report, unfit: STOPS, serving: report.serving && !this.#isStopped };
+    if (this.#closesBecause === null) return report;
+    return { ...report, unfit: this.#closesBecause, serving: report.serving && !this.#isStopped };
   }
 
   #servingReport(): Partial<PoolReport> {
@@ -539,7 +539,7 @@ export class Replica implements PoolAccess {
   /** Handles an order to take over; resolves when it is decided. */
   promote(request: Request<"promote">, orderedBy: NodeId): Promise<Answer<"promote">> {
     const { ticket, answered } = this.#orders.take();
-    if (!this.#isStopping)
+    if (this.#closesBecause === null)
       this.#dispatch({ type: "ordered", ticket, order: orderOf(request, orderedBy, this.#stepInputs()) });
     // No other host can get the state after a loss before there is a checkpoint.
     if (request.loss)

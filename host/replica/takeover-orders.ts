@@ -23,8 +23,8 @@ export class TakeoverOrders {
   }
 
   /** Refuses all waiting and future orders. */
-  end(fence: FenceRef | null): void {
-    this.#ended = { outcome: "refused", reason: "the host stops", fence, timings: null };
+  end(fence: FenceRef | null, reason: string): void {
+    this.#ended = { outcome: "refused", reason, fence, timings: null };
     for (const ticket of this.#waiting.keys()) this.answer(ticket, this.#ended);
   }
 

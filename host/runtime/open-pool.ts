@@ -237,7 +237,7 @@ export class OpenedPool {
     this.#hasBegun = false;
     this.#stopBackground();
     this.#files?.stop();
-    this.replica.stopAcceptingOrders();
+    this.replica.stopAcceptingOrders(cause);
     await this.#stopWork();
     await this.operations.leave(cause);
     await this.replica.stop();

@@ -23,6 +23,8 @@ export interface PoolLifecycleOptions {
 }
 
 const NOTHING_APPLIED = { slot: 0, lsn: 0, logTimeMs: 0, fence: null } as const;
+/** Commands know from its first words that this passes. */
+const MOVES = "it is starting the pool anew, in a thread of its own: try again in a moment";
 /** Waiting time after a failure; it doubles with each further one. */
 const RETRY_MS = 1000;
 const MAX_RETRY_MS = 30_000;
@@ -215,7 +217,7 @@ export class PoolLifecycle {
 
   async #end(executor: PoolExecutor): Promise<void> {
     const moves = this.#isRelocating;
-    const cause = moves ? "it moves to a thread of its own" : "this host no longer serves the pool";
+    const cause = moves ? MOVES : "this host no longer serves the pool";
     this.#isRelocating = false;
     await this.#closeIn(executor, cause).catch((error: unknown) => this.#fail(error));
     // All standbys move the pool at once. If it waited for a turn, it would have none until all new pools are open.

@@ -297,6 +297,12 @@ describe("a handover", () => {
     expect(pools.get(C)!.fence).toMatchObject({ owner: C, epoch: 2 });
   });
 
+  it("refuses an order with the cause for which its pool closes, which need not be the end of the host", async () => {
+    const reason = "it is starting the pool anew";
+    pools.get(C)!.stopAcceptingOrders(reason);
+    expect(await cluster.promote(pools.get(C)!)).toMatchObject({ outcome: "refused", reason });
+  });
+
   it('answers writes that arrive meanwhile with "not primary", and applies none of them', async () => {
     const { value } = await pools.get(A)!.write(add("one"));
     const writes: Promise<unknown>[] = [];

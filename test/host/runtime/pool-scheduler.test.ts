@@ -12,6 +12,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { parseNodeId, parsePoolId, type PoolId } from "../../../shared/ids.ts";
 import { silentLog } from "../../../shared/log.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
+import { STARTING } from "../../../shared/wire/eligibility.ts";
 import { configOf, EXAMPLE } from "../../shared/config/example-config.ts";
 import { HandClock } from "../replica/hand-clock.ts";
 import { TestExecutor } from "./test-executor.ts";
@@ -124,6 +125,7 @@ test("the first pool of a host moves from the main thread to its own thread when
   main.becomes(A, "standby");
   await settled();
   expect([poolsOf(main), ...threads.map(poolsOf)]).toEqual([[], ["b"], ["a"]]);
+  expect(main.causes).toEqual([expect.stringMatching(STARTING)]);
 });
 
 test("a standby moves its first pool to a thread at once, while many new pools wait for their turn", async () => {

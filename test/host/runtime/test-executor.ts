@@ -10,6 +10,8 @@ import type { PoolHandlers } from "../../../host/control/control-handlers.ts";
 export class TestExecutor implements PoolExecutor {
   readonly calls: { readonly name: string; readonly pool?: string }[] = [];
   readonly roles = new Map<PoolId, Role>();
+  /** Why pools have left. */
+  readonly causes: string[] = [];
   decisions: Decisions | null = null;
   /** Error with which the next call of that name fails. */
   readonly fails = new Map<string, HotspareError>();
@@ -38,7 +40,8 @@ export class TestExecutor implements PoolExecutor {
     void this.#called("retire", pool);
   }
 
-  leave(pool: PoolId): Promise<void> {
+  leave(pool: PoolId, cause: string): Promise<void> {
+    this.causes.push(cause);
     return this.#called("leave", pool);
   }
 
