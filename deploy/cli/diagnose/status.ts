@@ -144,7 +144,7 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
   throw new HotspareError("HS_POOL_UNSERVED", { pool: id, reason: `${reason}${doubt}` });
 }
 
-/** A node whose TLS handshake fails is running, and so is one that answers late. A restart would help neither. */
+/** A node whose TLS handshake fails is running, and a restart would not help it. One that answers late may only be busy. */
 function silenceText({ hosts }: ClusterStatus): string {
   const running = hosts.find(({ health, reason }) => health === "unknown" && reason !== null);
   if (running !== undefined)
