@@ -123,7 +123,7 @@ export class PoolCopy implements PoolAccess {
     if (this.#isFollowing) return;
     this.#isFollowing = true;
     const { life, lagMs } = this.#parts;
-    life.later(lagMs(), () => {
+    life.later(this.#delayed(lagMs()), () => {
       this.#isFollowing = false;
       if (this.#role !== "standby" && !this.#isNewest) this.stepDown();
       if (this.#role === "standby") this.#catchUp();
@@ -185,7 +185,8 @@ export class PoolCopy implements PoolAccess {
     const { world, life } = this.#parts;
     const { scheduler, journal, dice } = world;
     this.#publishing = sealed;
-    scheduler.after(this.serving && dice.chance(0.01) ? dice.spread(50, 3_000) : dice.spread(0.5, 10), () => {
+    const ms = this.serving && dice.chance(0.01) ? dice.spread(50, 3_000) : dice.spread(0.5, 10);
+    scheduler.after(this.#delayed(ms), () => {
       const head = journal.append(sealed);
       life.later(dice.spread(0.1, 5), () => {
         if (this.#publishing !== sealed) return;
@@ -195,6 +196,11 @@ export class PoolCopy implements PoolAccess {
         life.later(0, () => this.#role !== "standby" && this.stepDown());
       });
     });
+  }
+
+  /** A lag or a stall of seconds is a fault, and ends with the others: the time limit for a job is that of a healthy pool. */
+  #delayed(ms: number): number {
+    return this.#parts.world.healed() ? Math.min(ms, HEALTHY_DELAY_MS) : ms;
   }
 
   #confirm(): Promise<void> {
@@ -232,5 +238,6 @@ export class PoolCopy implements PoolAccess {
 
 /** As long as a production host waits. */
 const SESSION_WAIT_MS = 10_000;
+const HEALTHY_DELAY_MS = 500;
 
 const notPrimary = (): HotspareError => new HotspareError("HS_NOT_PRIMARY", { pool: POOL });

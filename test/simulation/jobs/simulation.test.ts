@@ -18,6 +18,7 @@ test.each([
   [36, "an attempt that slept for more than a day ended the next job with its key"],
   [88, "a clock that was a year ahead kept a key for ever"],
   [101, "a worker beside a standby ran a job before its copy had the commit that added it"],
+  [237_944_435, "the simulation let a standby lag and the vault stall for 5 s after the faults had ended"],
 ])("seed %i: %s", async (seed) => expect((await simulate({ seed })).failure?.text ?? "").toBe(""));
 
 test("the same seed gives the same jobs, to the last event", async () => {
