@@ -63,8 +63,22 @@ function merge(running: unknown, file: unknown, location: ConfigLocation, mergin
     field,
     merge(before[field], after[field], fieldLocation(location, field), merging),
   ]);
-  const whole: Fields = { ...after, ...Object.fromEntries(merged) };
+  const whole: Fields = {
+    ...after,
+    ...Object.fromEntries(merged),
+    ...keptThreadRule(before, after, location, merging),
+  };
   return whole["writtenApp"] === after["writtenApp"] ? whole : { ...whole, app: before["app"] };
+}
+
+/** A written number of threads differs from the same number as a default, which a host with many pools lowers. */
+function keptThreadRule(before: Fields, after: Fields, location: ConfigLocation, { owner, pending }: Merging): Fields {
+  const { areThreadsWritten } = before;
+  if (areThreadsWritten === after["areThreadsWritten"] || isReloadable("hosts[].threads", location.entry, owner))
+    return {};
+  const { path } = fieldLocation(location, "threads");
+  if (!pending.includes(path)) pending.push(path);
+  return { areThreadsWritten };
 }
 
 /** Adds and removes entries as in the file, if their ids need no restart. */

@@ -200,3 +200,12 @@ it("every key that belongs to the hash changes it, so that nodes notice a differ
   });
   expect(runningConfig(base, change(base), proxy).config.hash).not.toBe(base.hash);
 });
+
+it.each([16, 4])("a host waits for its restart, also after the next look, when %i threads are written", (threads) => {
+  const { config, after, waits } = edited(host, "data: ./data/host-a", `data: ./data/host-a, threads: ${threads}`);
+  expect(waits).toEqual(["hosts[host-a].threads"]);
+  expect(runningConfig(config, after, host).pendingRestart).toEqual(waits);
+  expect(runningConfig(config, base, host).pendingRestart).toEqual([]);
+  expect(runningConfig(after, base, host).pendingRestart).toEqual(waits);
+  expect(runningConfig(base, after, proxy).pendingRestart).toEqual([]);
+});
