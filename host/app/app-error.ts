@@ -41,7 +41,7 @@ export function sendErrorResponse(
 }
 
 /** Such a header would make the answer to its own error fail, too, and Fastify would then send the text of that error. */
-function removeInvalidHeaders(reply: FastifyReply): void {
+export function removeInvalidHeaders(reply: FastifyReply): void {
   for (const [name, value] of Object.entries(reply.getHeaders())) {
     try {
       validateHeaderName(name);

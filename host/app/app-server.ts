@@ -31,6 +31,7 @@ import {
   logOwnStatus,
   logUnanswered,
   noteError,
+  removeInvalidHeaders,
   RequestLog,
   sendNotFound,
   sendErrorResponse,
@@ -300,6 +301,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
   });
   fastify.addHook("onError", (request, reply, error, done) => {
     slips.explain(error);
+    removeInvalidHeaders(reply);
     // Fastify cannot send the error then, and would blame a missing `return`.
     if (reply.raw.headersSent && !reply.sent) reply.log = reply.log.child({}, { level: "error" });
     const scope = pool.scopeOf(request);

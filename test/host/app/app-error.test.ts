@@ -135,6 +135,29 @@ it.each([
   expect(lines).toMatchObject([{ msg: "a request failed" }]);
 });
 
+it.each(["", "&fails=yes"])(
+  "the application's own error handler can answer after an invalid header%s",
+  async (more) => {
+    const handles: App = (app, context) => {
+      app.setErrorHandler((_error, _request, reply) => reply.code(500).send({ sorry: true }));
+      return register(app, context);
+    };
+    const app = { name: "test", register: handles, schema: [] };
+    const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+    const listener = createServer((request, response) => own.handle(request, response)).listen(0, "127.0.0.1");
+    onTestFinished(() => (listener.close(), own.close()));
+    await once(listener, "listening");
+    const { port } = listener.address() as AddressInfo;
+    const answer = await fetch(`http://127.0.0.1:${port}/header?name=x-name&value=%E2%82%AC${more}`);
+    expect([answer.status, answer.statusText, await answer.json()]).toEqual([
+      500,
+      "Internal Server Error",
+      { sorry: true },
+    ]);
+    expect(lines).toMatchObject([{ msg: "a request failed" }]);
+  },
+);
+
 it("the log says that an application lacks the export of its schema also if an await is missing", () => {
   const failure = { error: new Error("no such table: note") };
   new SlipLog(log, { hasSchema: false }).failed({ call: "pool.write", place: "app.ts:4:40", failure }, null);
