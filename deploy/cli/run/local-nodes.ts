@@ -16,7 +16,8 @@ import type { Successors } from "./watch/find-successors.ts";
 import { HostWatchdog, type HostWatchdogOptions } from "./host-watchdog.ts";
 import { lastPrimary } from "./last-primary.ts";
 import { LocalNode, type NodeEnd } from "./local-node.ts";
-import { summarizeLine, type LogSummary } from "../events/log-summary.ts";
+import { summarizeLine } from "../events/log-summary.ts";
+import type { LogSummary } from "../events/summary.ts";
 import { printedText } from "../events/printed-text.ts";
 import { ShownNews } from "./shown-news.ts";
 

@@ -19,7 +19,7 @@ import { Load, type LoadProof } from "./load.ts";
 import { startLocalMembers } from "./local-members.ts";
 import type { LocalNode } from "./local-node.ts";
 import { LocalNodes } from "./local-nodes.ts";
-import type { LogSummary } from "../events/log-summary.ts";
+import type { LogSummary } from "../events/summary.ts";
 import { watchNpmParent } from "./npm-parent.ts";
 import { prepareFolder, type FolderOptions, type PreparedFolder } from "./prepare-folder.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";

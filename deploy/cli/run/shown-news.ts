@@ -1,6 +1,6 @@
 /** Keeps a terminal readable: leaves out what it shows already, because several nodes report the same event. */
 import type { Cancel, Clock } from "../../../shared/clock.ts";
-import type { LogSummary } from "../events/log-summary.ts";
+import type { LogSummary } from "../events/summary.ts";
 
 /** Several nodes report the same event within this time; only the first report is shown. */
 const SAME_MS = 5000;

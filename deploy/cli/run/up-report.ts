@@ -7,7 +7,7 @@ import type { CommandContext } from "../terminal/command.ts";
 import type { LiveLine } from "../terminal/live-line.ts";
 import { firstRequest } from "./first-request.ts";
 import type { LoadCounts, LoadProof } from "./load.ts";
-import type { LogSummary } from "../events/log-summary.ts";
+import type { LogSummary } from "../events/summary.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 
 export class UpReport {
