@@ -146,6 +146,16 @@ const isOfBatch = ({ code, stack = "" }: Partial<NodeJS.ErrnoException>): boolea
 const foreignPlace = (traced: unknown): string | null =>
   placesOf(traced).find((place) => !isOwn(place) && !isLibrary(place)) ?? null;
 
+/** The line of the application that has called the function which threw, through any others; `null`: the stack shows none. */
+export function outermostCaller(error: unknown): string | null {
+  const places = placesOf(error);
+  const isForeign = (place: string): boolean => !isOwn(place) && !isLibrary(place);
+  const first = places.findIndex(isForeign);
+  // Frames beyond Fastify's belong to a hook that has called `done`, or to a listener.
+  const end = places.findIndex((place, at) => at > first && !isForeign(place));
+  return first < 0 ? null : (places.slice(first + 1, end < 0 ? undefined : end).at(-1) ?? null);
+}
+
 /** The places at which functions of the application have ended because of the error, as far as its stack tells for sure. */
 export function abortedPlaces(error: unknown): readonly string[] {
   const places = placesOf(error);

@@ -156,7 +156,10 @@ export function mistake(sentence: string, fields: Fields, end = ""): LogSummary 
 const mistakeOrRoute = (sentence: string, fields: Fields): LogSummary =>
   typeof fields["route"] === "string"
     ? mistake(`${sentence} in the route`, { ...fields, place: fields["route"] })
-    : mistake(sentence, fields);
+    : mistake(sentence, fields, callerOf(fields));
+
+const callerOf = ({ calledFrom }: Fields): string =>
+  typeof calledFrom === "string" ? `, called from ${text(calledFrom)}` : "";
 
 const LEFT_RUNNING = "nobody awaits its function. If a timer calls it, stop that timer when the response closes";
 const TIMER_ON_STANDBY =

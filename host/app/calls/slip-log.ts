@@ -2,10 +2,15 @@
 import type { FastifyRequest } from "fastify";
 import { isHotspareError } from "../../../shared/errors.ts";
 import type { Log } from "../../../shared/log.ts";
-import { nearestPlace, placeOfCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
+import {
+  nearestPlace,
+  outermostCaller,
+  placeOfCall,
+  type CallTrace,
+} from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
 import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
-import { OWN_CALLBACK, type PoolCalls, type Slip } from "./pool-calls.ts";
+import { OWN_CALLBACK, OWN_CODE, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
 import { freshValueAt } from "./source/fresh-value.ts";
 import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
@@ -93,7 +98,9 @@ export class SlipLog {
   failed({ call, place, failure, isAwaited, isNested }: Slip, request: FastifyRequest | string | null): void {
     this.explain(failure?.error);
     const route = place === null && request !== null && typeof request === "object" ? placeOfRoute(request) : undefined;
-    const fields = { err: failure?.error, call, place, route, isAwaited, isNested, ...fieldsOf(request) };
+    // A check that throws before it waits for anything still has its caller on the stack.
+    const calledFrom = (call === OWN_CODE ? outermostCaller(failure?.error) : null) ?? undefined;
+    const fields = { err: failure?.error, call, place, calledFrom, route, isAwaited, isNested, ...fieldsOf(request) };
     this.#log.error(fields, call === OWN_CALLBACK ? CALLBACK_FAILED : SLIP_FAILED);
   }
 

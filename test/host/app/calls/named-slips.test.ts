@@ -236,3 +236,11 @@ it("a connection that fails without a listener ends no host, and the terminal na
   const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
   expect(shown).toContain(`in the route at ${placeOf("/unheard-connection", "connect")}`);
 });
+
+it("the terminal names the line that calls a check without `await`, beside the line that throws", async () => {
+  expect(await post("/hasty-check/plain")).toBe("401");
+  await until(() => logged.length > 0);
+  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  expect(shown).toContain(`failed at ${placeOf("reading", "log in first")}`);
+  expect(shown).toContain(`, called from ${placeOf("/hasty-check/:how", "void requireUser")}`);
+});
