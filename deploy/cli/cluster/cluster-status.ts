@@ -7,6 +7,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
 import type { NodeSockets } from "../../../shared/net/sockets.ts";
+import { LATE } from "../../../shared/wire/transport/send-failure.ts";
 import { releaseName } from "../../../shared/wire/release-name.ts";
 import { clusterAddresses, isDisputed, type ClusterAddress } from "../../../proxy/status/address-view.ts";
 import { askedAddresses, metricsOf } from "./asked-addresses.ts";
@@ -87,19 +88,33 @@ export interface StatusQuery {
 }
 
 const TIMEOUT_MS = 2000;
+/** For the second question to a proxy that has accepted the first one. */
+const BUSY_TIMEOUT_MS = 6000;
 /** What older proxies do not say. */
 const NOT_SHOWN = { clockDispute: null, maintenance: null, backups: [], lostPools: [], differingCode: [] };
 
-/** Takes at most about three times the time-out of one request, and twice that if proxies disagree about an address. */
+/** Takes at most about three times the time-out of one request. It asks once more if the first answers leave a doubt. */
 export async function clusterStatus(config: Config, asking: StatusQuery): Promise<ClusterStatus> {
   const status = await statusOnce(config, asking);
+  if (mayBeBusy(status)) return await statusOnce(config, asking, BUSY_TIMEOUT_MS);
   // The proxies answer at different moments, between which an address may have moved.
   return status.addresses.some(isDisputed) ? await statusOnce(config, asking) : status;
 }
 
-async function statusOnce(config: Config, asking: StatusQuery): Promise<ClusterStatus> {
+/** On a busy machine the proxy and the primary are both late, and the other hosts alone would say that nobody serves. */
+const mayBeBusy = ({ source, proxies, pools }: ClusterStatus): boolean =>
+  source !== "proxies" &&
+  !pools.every(isAsWanted) &&
+  proxies.some(({ reason }) => LATE.test(reason?.replace(ADDRESS_PREFIX, "") ?? ""));
+
+const ADDRESS_PREFIX = /^\S+: /;
+
+async function statusOnce(config: Config, asking: StatusQuery, timeoutMs = TIMEOUT_MS): Promise<ClusterStatus> {
   const answers = await Promise.all(
-    dialledProxies(config).map(async ({ id, admin }) => ({ id, ...(await askProxy(config, { id, admin }, asking)) })),
+    dialledProxies(config).map(async ({ id, admin }) => ({
+      id,
+      ...(await askProxy(config, { id, admin }, { ...asking, timeoutMs })),
+    })),
   );
   const unheard = answers.flatMap(({ id, view }) => (view === null ? [id] : []));
   const hidden = await hiddenProxies(config, unheard, asking);
@@ -113,7 +128,7 @@ async function statusOnce(config: Config, asking: StatusQuery): Promise<ClusterS
     mergedView(asked.flatMap(({ id, view }) => (view === null ? [] : [{ id, view }]))) ??
     (await viewOfHosts(config, asking));
   const { present, ...expected } = await expectedHash(config, chosen, asking);
-  if (hasOtherProxies(config, present)) return await statusOnce(present, asking);
+  if (hasOtherProxies(config, present)) return await statusOnce(present, asking, timeoutMs);
   const { sockets, clock } = asking;
   const addresses = await askedAddresses(config, clusterAddresses(chosen, views), { sockets: sockets.control, clock });
   // These three are true only of the proxy that was chosen.
@@ -253,9 +268,9 @@ function toldOf(id: string, views: readonly View[]): Partial<ProxyNodeStatus> {
 async function askProxy(
   { cluster }: Config,
   { id, admin: address }: { readonly id: string; readonly admin: Address },
-  { sockets, clock }: StatusQuery,
+  { sockets, clock, timeoutMs }: StatusQuery & { readonly timeoutMs: number },
 ): Promise<Asked> {
-  const question = { address, path: "/api/v1/status", sockets: sockets.admin, clock, timeoutMs: TIMEOUT_MS };
+  const question = { address, path: "/api/v1/status", sockets: sockets.admin, clock, timeoutMs };
   const asked = await askJson(question, View);
   if (asked.body === null)
     return {

@@ -727,6 +727,17 @@ describe("status", () => {
     expect(out).toMatch(/main\s+unknown/);
   });
 
+  test("asks a late proxy once more before it calls a pool unserved", async () => {
+    let asked = 0;
+    const late = createServer((_, response) => void (asked++ > 0 && response.end(JSON.stringify(view()))));
+    servers.push(late);
+    await new Promise((resolve) => late.listen(0, "127.0.0.1", () => resolve(null)));
+    const standby = await listener({ "/health": { host: "host-1", version: "0.1.0", pools: [] } });
+    const file = configOf([(late.address() as AddressInfo).port], [standby]);
+    const { code, out } = await hotspare(["status", "--config", file], { clock: systemClock });
+    expect([code, out]).toEqual([0, expect.stringMatching(/main\s+serving/)]);
+  });
+
   test("says that a host which accepts connections and stays silent may only be busy", async () => {
     const silent = createServer(() => undefined);
     servers.push(silent);
