@@ -116,6 +116,12 @@ export class ReplicaEffects {
     return this.#fitness.untried;
   }
 
+  /** Whether `checkSchema` would repeat the trial of the new schema entries. */
+  get isTrialDue(): boolean {
+    const { committer, localState } = this.#options;
+    return committer.head === null && this.#fitness.isDue(localState.store);
+  }
+
   /** See `PoolReport`. */
   get entriesMs(): number | null {
     return this.#fitness.trialMs;

@@ -600,7 +600,8 @@ export class Replica implements PoolAccess {
     if (hasChanged) this.#replicaLog.logCopy(this.copyFault, this.#state.applied?.slot ?? 0);
     if (this.#endIfLost()) return;
     // Somebody may have put the missing data there.
-    if (hasChanged || (this.#state.unfit !== null && this.#options.unprepared !== undefined))
+    const mayHaveData = this.#state.unfit !== null && this.#options.unprepared !== undefined;
+    if (hasChanged || mayHaveData || this.#effects.isTrialDue)
       this.#dispatch({ type: "fitness", unfit: this.#effects.checkSchema() });
     this.#dispatch({ type: "tick", seed: this.#stepInputs() });
     this.#watch.follow(this.#options.localState.store.head);

@@ -110,13 +110,18 @@ export class SchemaFitness {
     return this.#judgeEntries(store) ?? this.#options.room.lack?.message ?? null;
   }
 
+  /** Returns whether `judge` would repeat the trial. Ask from time to time: the last commit may have come during the pause. */
+  isDue(store: Store): boolean {
+    return this.#options.clock.monotonicMs() >= this.#nextTrialMs && lsnOf(store) !== this.#suitedLsn;
+  }
+
   #judgeEntries(store: Store): string | null {
-    const { schema, start, clock } = this.#options;
+    const { schema, start } = this.#options;
     const known = this.#judged;
     const isKnown = known?.applied === String(store.schema) && known.writeVersion === store.head?.writeVersion;
-    const isDue = clock.monotonicMs() >= this.#nextTrialMs && lsnOf(store) !== this.#suitedLsn;
-    if (isKnown && !isDue && !this.#isOutdated(known, store)) return known.reason;
+    if (isKnown && !this.isDue(store) && !this.#isOutdated(known, store)) return known.reason;
     if (!isKnown) this.stop();
+    this.#nextTrialMs = Number.POSITIVE_INFINITY;
     try {
       const missing = store.pendingSchema(schema);
       if (start === null || !mayTakeLong(missing, store.head)) {
@@ -203,7 +208,6 @@ export class SchemaFitness {
 
   #tryInTurn(store: Store, start: StartSchemaProcess, ids: string): void {
     const { trials } = this.#options;
-    this.#nextTrialMs = Number.POSITIVE_INFINITY;
     if (trials === undefined) return void this.#try(store, start, ids);
     this.#waiting = { store, ids };
     // First trials come before repeated ones, because an upgrade waits for them. Among them the newest record counts.

@@ -112,6 +112,28 @@ test("a schema entry that fails only with the existing rows makes a standby unfi
   await until(() => b.lsn === a.lsn);
 });
 
+test("a standby repeats its trial after the pause also if the pool has been idle since its rows changed", async () => {
+  let skippedMs = 0;
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + skippedMs };
+  const schema = [...SCHEMA, { id: "single", sql: "create unique index single on entry (n)" }];
+  const a = await started("host-a", [], true);
+  await until(() => a.serving);
+  await a.write(add("x"));
+  await a.write(add("y"));
+  const b = await cluster.start("host-b", { schema, startSchemaProcess, clock });
+  await until(() => b.lsn === a.lsn && report(b).unfit !== null);
+  const writeAndRest = async (id: string): Promise<void> => {
+    await a.write(add(id));
+    await until(() => b.lsn === a.lsn);
+    skippedMs += 600_000;
+  };
+  await writeAndRest("y");
+  await until(() => report(b).unfit === null);
+  await writeAndRest("x");
+  await until(() => report(b).unfit !== null);
+  expect(report(b).schemaProblem).toContain("UNIQUE constraint failed");
+});
+
 /** Starts a host whose only turn another pool has, until `free` is called. */
 async function startedBehindOther(): Promise<{ a: Replica; asked: string[]; free: () => void; turns: PoolTurns }> {
   const turns = new PoolTurns({ atOnce: 1, gapMs: 3000, maxWaitMs: Number.POSITIVE_INFINITY }, new HandClock());
