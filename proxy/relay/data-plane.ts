@@ -202,7 +202,7 @@ export class DataPlane implements Traffic, Plane {
   /** Stops accepting, waits at most `graceMs` for requests in progress, then breaks them off. */
   async stop(graceMs: number, leaveMs?: number): Promise<void> {
     const closeGates = (): void => {
-      for (const relay of this.#relays.values()) relay.gate.close("late");
+      for (const relay of this.#relays.values()) relay.endWaiting(graceMs);
     };
     await this.#listener.stop({ graceMs, leaveMs }, closeGates);
     closeGates();

@@ -74,6 +74,8 @@ export class PoolRelay {
   readonly answers: AnswerWatch;
   readonly #diskBytes: ByteBudget;
   #exported: ErrorDetails | null = null;
+  /** How long requests could still wait after the proxy was told to stop. */
+  #graceMs = Number.POSITIVE_INFINITY;
   /** Since when the pool has no primary; `null`: it has one. */
   #unroutedSinceMs: number | null;
   readonly #inFlight = new InFlightRequests();
@@ -109,7 +111,14 @@ export class PoolRelay {
   /** Returns what the client of a failed request learns. */
   detailsOf(code: ErrorCode, { target }: RequestHead, effect: "possible" | "none"): ErrorDetails {
     if (code === "HS_NO_ROUTE") return { target: target.path };
-    return { pool: this.config.id, waitMs: this.config.park.waitMs, effect, ...this.#exported };
+    const waitMs = Math.min(this.config.park.waitMs, this.#graceMs);
+    return { pool: this.config.id, waitMs, effect, ...this.#exported };
+  }
+
+  /** Refuses the requests that still wait, `graceMs` after the proxy was told to stop. */
+  endWaiting(graceMs: number): void {
+    this.#graceMs = graceMs;
+    this.gate.close("late");
   }
 
   /** The export with its author, time and reason, for clients; `null`: it is not exported. */

@@ -113,6 +113,14 @@ describe("a request without a primary", () => {
     expect(ended instanceof Error || (ended as { status: number }).status === 503).toBe(true);
   });
 
+  it("learns how long a stopping proxy has waited, which is less than park.wait", async () => {
+    plane = await startPlane();
+    const parked = send(plane.address);
+    await until(() => plane.plane.parked(MAIN).requests === 1);
+    await plane.plane.stop(20);
+    expect((await parked).body).toContain("had no primary within 20 ms");
+  });
+
   it("is not delayed by earlier slow requests, such as long polling", async () => {
     plane = await startPlane({ park: { requests: 1000, bytes: 1 << 24, waitMs: 5000 } });
     const held: (() => void)[] = [];
