@@ -31,7 +31,7 @@ import type { AppliedListener } from "../commit/pool-access.ts";
 import { CopyWatch } from "./copy-watch.ts";
 import type { ReplicaHooks } from "./replica-hooks.ts";
 import { EntryRoom } from "./schema/entry-room.ts";
-import { SchemaFitness } from "./schema/schema-fitness.ts";
+import { SchemaFitness, type Tried } from "./schema/schema-fitness.ts";
 import { SchemaWork, STALLED_MS, type Work } from "./schema/schema-work.ts";
 import type { StartSchemaProcess } from "../store/schema-process.ts";
 import type { SchemaEntry } from "../store/schema/schema-entries.ts";
@@ -98,7 +98,11 @@ export class ReplicaEffects {
     const store = (): Store => options.localState.store;
     this.copy = new CopyWatch(() => store().file, clock);
     const room = new EntryRoom({ ...options, onChange: () => this.#judgeSchema() });
-    this.#fitness = new SchemaFitness({ ...options, start, room, onTried: () => this.#judgeSchema() });
+    const onTried = (tried: Tried): void => {
+      options.log.info({ ...tried }, "new schema entries were tried on a copy of the state");
+      this.#judgeSchema();
+    };
+    this.#fitness = new SchemaFitness({ ...options, start, room, onTried });
     this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock, entryTurns: options.entryTurns });
   }
 

@@ -29,7 +29,17 @@ export interface SchemaFitnessOptions {
   readonly trials?: Turns;
   readonly clock: Clock;
   /** Called when a trial has ended: `judge` may return something else. */
-  readonly onTried: () => void;
+  readonly onTried: (tried: Tried) => void;
+}
+
+export interface Tried {
+  /** Ids of the entries. */
+  readonly entries: string;
+  readonly durationMs: number;
+  /** Why they failed, or could not be tried; `null`: they suit the rows. */
+  readonly reason: string | null;
+  /** Time until the next trial at the earliest. */
+  readonly pauseMs: number;
 }
 
 interface Judged {
@@ -251,13 +261,15 @@ export class SchemaFitness {
       failure === null || isRefused
         ? null
         : `it could not try schema entry ${ids} on a copy of its state: ${reasonOf(failure)}`.slice(0, MAX_TEXT);
-    this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
+    const refusal = this.#remember(store, isRefused ? this.reasonOf(failure).slice(0, MAX_TEXT) : null);
     this.#suitedLsn = failure === null ? lsn : null;
     const nowMs = clock.monotonicMs();
     this.#trialMs = failure === null ? Math.round(nowMs - beganMs + publishMs) : null;
     const factor = failure === null ? PAUSE_FACTOR : FAILED_PAUSE_FACTOR;
-    this.#nextTrialMs = nowMs + Math.max(MIN_PAUSE_MS, factor * (nowMs - beganMs));
-    onTried();
+    const durationMs = Math.round(nowMs - beganMs);
+    const pauseMs = Math.max(MIN_PAUSE_MS, factor * durationMs);
+    this.#nextTrialMs = nowMs + pauseMs;
+    onTried({ entries: ids, durationMs, reason: refusal ?? this.#untried, pauseMs });
   }
 
   #remember(store: Store, reason: string | null): string | null {

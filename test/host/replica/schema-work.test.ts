@@ -4,6 +4,7 @@ import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
 import { startSchemaProcess } from "../../../host/store/schema-process.ts";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
+import { silentLog, type Log } from "../../../shared/log.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { add, Cluster, SCHEMA } from "./cluster.ts";
@@ -120,7 +121,9 @@ test("a standby repeats its trial after the pause also if the pool has been idle
   await until(() => a.serving);
   await a.write(add("x"));
   await a.write(add("y"));
-  const b = await cluster.start("host-b", { schema, startSchemaProcess, clock });
+  const logged: object[] = [];
+  const log: Log = { ...silentLog, info: (fields) => void logged.push(fields), child: () => log };
+  const b = await cluster.start("host-b", { schema, startSchemaProcess, clock, log });
   await until(() => b.lsn === a.lsn && report(b).unfit !== null);
   const writeAndRest = async (id: string): Promise<void> => {
     await a.write(add(id));
@@ -131,7 +134,8 @@ test("a standby repeats its trial after the pause also if the pool has been idle
   await until(() => report(b).unfit === null);
   await writeAndRest("x");
   await until(() => report(b).unfit !== null);
-  expect(report(b).schemaProblem).toContain("UNIQUE constraint failed");
+  const failed = { entries: "single", reason: expect.stringContaining("UNIQUE constraint failed") };
+  expect(logged.filter((fields) => "pauseMs" in fields).slice(-2)).toMatchObject([{ reason: null }, failed]);
 });
 
 /** Starts a host whose only turn another pool has, until `free` is called. */
