@@ -47,7 +47,7 @@ export function addJob(db: Db, commit: Commit, name: string, data: unknown, opti
   if (typeof (commit as Partial<Commit> | undefined)?.lsn !== "number")
     throw wrongJob(
       typeof commit === "string" ? commit : name,
-      "call addJob(db, commit, name, data) with both arguments of the function in pool.write",
+      "call addJob(db, commit, name, data) with both arguments of the function in pool.write. In a job, write complete(newJob(name, data))",
     );
   return insertJob(db, commit, readNew(name, data, options));
 }
