@@ -34,7 +34,9 @@ export async function requireKnown(
 
 function suggestion(name: string, known: readonly string[]): string {
   const meant = didYouMean(name, known);
-  if (meant !== null) return `did you mean ${meant}?`;
+  // The pool knows only the names of jobs that were added, and the slip may be in one of those.
+  if (meant !== null)
+    return `did you mean ${meant}? If ${name} is right, the application has added no such job lately.`;
   return known.length === 0 ? "the pool has no jobs." : `there is ${namesText(known)}.`;
 }
 

@@ -111,7 +111,9 @@ describe.each(NAMED)("jobs --%s", (word) => {
   test("refuses a name that no job has, and says which one may be meant", async () => {
     const { code, out, err } = await jobs(`--${word}`, "Order");
     expect([code, out, limits()]).toEqual([64, "", []]);
-    expect(err).toContain("there is no job named Order; did you mean order?");
+    expect(err).toContain(
+      "there is no job named Order; did you mean order? If Order is right, the application has added no",
+    );
     expect((await jobs(`--${word}`, "zzz")).err).toContain("there is no job named zzz; there is order");
   });
 
