@@ -21,7 +21,7 @@ import { unawaitedHelper, unawaitedInHooks } from "./source/unawaited-helper.ts"
 import { applicationFiles } from "../../../shared/runtime/application-files.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 
-export const SLIP_FAILED = "an await is missing: a call of the pool failed, and nobody handled that";
+export const SLIP_FAILED = "an await or a catch is missing: a call failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";

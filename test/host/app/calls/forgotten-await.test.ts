@@ -7,7 +7,7 @@ import { summarizeLine } from "../../../../deploy/cli/events/log-summary.ts";
 import { until } from "../../../until.ts";
 import { APP, CarelessHost, placeOf, type Line } from "./careless-host.ts";
 
-const MISSING = "an await is missing: a call of the pool failed, and nobody handled that";
+const MISSING = "an await or a catch is missing: a call failed, and nobody handled that";
 const careless = new CarelessHost();
 const { logged, errors, post, start } = careless;
 
