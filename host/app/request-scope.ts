@@ -89,7 +89,8 @@ export class RequestScope {
     });
     this.answer = new LeavingAnswer(reply, this.calls, log);
     this.#identity = identify(request.raw);
-    this.#hash = this.#identity.key && !isSafe ? new RequestHash(request.raw) : null;
+    // Also without a key, as on a standalone host: a key of the application may repeat in another request.
+    this.#hash = isSafe ? null : new RequestHash(request.raw);
   }
 
   get consistency(): Consistency {
@@ -195,7 +196,7 @@ export class RequestScope {
    * out the last file a moment before that.
    */
   get restOfBody(): Promise<void> | null {
-    return this.#request.raw.readableDidRead ? (this.#hash?.rest ?? null) : null;
+    return this.#identity.key !== null && this.#request.raw.readableDidRead ? (this.#hash?.rest ?? null) : null;
   }
 
   /**
@@ -220,7 +221,7 @@ export class RequestScope {
     const misuse = this.#misuse(name);
     this.answer.noteWrite();
     if (misuse) throw new HotspareError("HS_WRITE_MISUSE", { reason: misuse });
-    const requestHash = this.#hash?.digest();
+    const requestHash = key === null ? undefined : this.#hash?.digest();
     this.#names.add(name);
     this.#effects += 1;
     if (key === null || requestHash === undefined) return null;

@@ -25,6 +25,8 @@ export interface KeyUse {
   readonly work: string;
   /** The attempt of a job in which it is made; absent: none. */
   readonly attempt?: object | null;
+  /** The id of that job, and a hash of the statements with their values. */
+  readonly job?: { readonly id: string; readonly values: string } | null;
   /** Method and path; absent: the write belongs to no request. */
   readonly request?: string | null;
   /** A hash of that request with its body; absent: unknown. */
@@ -55,8 +57,8 @@ export class DoubtfulKeys {
     if (flaw === null && request === null && !use.attempt && this.#places.get(place) !== key)
       return void this.#places.set(place, key);
     const why = flaw ?? (isQuoted(key, place) ? "never changes" : null);
-    // After a client's retry another request may still bring the same key.
-    if (why !== null || request === null) this.#places.set(place, null);
+    // After a retry another request or job may still bring the same key.
+    if (why !== null || (request === null && !use.attempt)) this.#places.set(place, null);
     if (why === null) return;
     const own = use.attempt
       ? "the statement to complete, or another key for each write"
@@ -71,6 +73,9 @@ export class DoubtfulKeys {
     if (isReplay && first !== undefined) {
       if (first.work !== use.work) return "was used for another write";
       if (first.content && use.content && first.content !== use.content) return "was used for another request";
+      // Values may differ in the retry of a job, such as the time. Other jobs may mean the same write.
+      if (first.job && use.job && first.job.id !== use.job.id && first.job.values !== use.job.values)
+        return "was used for other values in another job";
       return use.attempt && use.attempt === first.attempt ? "was used before in this attempt of the job" : null;
     }
     this.#uses.set(key, use);

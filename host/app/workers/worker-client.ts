@@ -1,5 +1,7 @@
 /** A worker's side of its channel to the host: the pool for its calls, and the changes that the host reports. */
+import { inspect } from "node:util";
 import { HotspareError } from "../../../shared/errors.ts";
+import { sha256 } from "../../../shared/hash.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { Semaphore } from "../../../shared/runtime/queues/semaphore.ts";
 import { ThreadRequests } from "../../../shared/runtime/threads/thread-requests.ts";
@@ -101,7 +103,9 @@ export class WorkerClient implements WorkerPool {
       .map((query) => (typeof query === "string" ? query : query[0]))
       .join(";")
       .slice(0, MAX_LETTERS);
-    this.#keys.written(key, written.replayed, () => nearestPlace(trace), { work, attempt: currentJob() });
+    const attempt = currentJob();
+    const job = attempt && { id: attempt.id, values: sha256(inspect(queries)) };
+    this.#keys.written(key, written.replayed, () => nearestPlace(trace), { work, attempt, job });
     return written;
   }
 
@@ -124,7 +128,7 @@ export class WorkerClient implements WorkerPool {
       if (typeof query === "string") continue;
       if (typeof query === "function")
         throw misuse(
-          "workers and jobs pass statements, and no function: complete([sql, value, …]), or pool.write(key, [sql, value, …])",
+          "workers and jobs pass statements, and no function: complete([sql, value, …]), or pool.write(key, [sql, value, …]). To add a job, pass newJob(name, data)",
         );
       if (Array.isArray(query) && Array.isArray(query[0]))
         throw misuse(`statement ${at + 1} is a list of statements. Pass each as an argument: ...statements`);

@@ -17,6 +17,9 @@ export const carelessResults: App = async (app, { pool }) => {
   app.post<{ Params: { id: string } }>("/stock/:id", (request) =>
     pool.write(`stock ${request.params.id}`, (db) => db.prepare(INSERT).run(String(request.body))),
   );
+  app.post<{ Params: { user: string } }>("/basket/:user", (request) =>
+    pool.write(`basket ${request.params.user}`, (db) => db.prepare(INSERT).run(`basket ${String(request.body)}`)),
+  );
   app.post("/late-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       db.prepare(INSERT).run("sold");

@@ -2,11 +2,15 @@ import { expect, test } from "vitest";
 import { DoubtfulKeys, type KeyUse } from "../../../../host/app/calls/doubtful-keys.ts";
 
 const attempt = {};
+const inJob = (id: string, values: string): KeyUse => ({ work: "a", attempt: {}, job: { id, values } });
 
 test.each<[string, KeyUse, KeyUse, readonly string[]]>([
   ["another write", { work: "insert" }, { work: "update" }, ["was used for another write"]],
   ["a loop in one attempt of a job", { work: "a", attempt }, { work: "a", attempt }, ["in this attempt of the job"]],
   ["the next attempt of a job", { work: "a", attempt }, { work: "a", attempt: {} }, []],
+  ["the next attempt of a job, with another time", inJob("1", "9:00"), inJob("1", "9:01"), []],
+  ["another job with the same write", inJob("1", "ann"), inJob("2", "ann"), []],
+  ["another job with other values", inJob("1", "apple"), inJob("2", "pear"), ["for other values in another job"]],
   ["a client that asks again", { work: "a", request: "POST /" }, { work: "a", request: "POST /" }, []],
 ])("a key that is used again is named only if that is no retry: %s", (_, first, second, words) => {
   const reasons: string[] = [];

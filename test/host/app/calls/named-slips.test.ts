@@ -64,6 +64,15 @@ it("the log names a key that another request uses again, also after a client's r
   expect(logged).toMatchObject([{ reason: expect.stringContaining('"stock 2" was used for another request') }]);
 });
 
+it("the log names a key that another request uses again, also if no proxy has given the requests an id", async () => {
+  for (const body of ["5", "5", "7"]) {
+    expect(logged).toEqual([]);
+    await (await fetch(`${careless.address}/basket/ann`, { method: "POST", body })).text();
+  }
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ reason: expect.stringContaining('"basket ann" was used for another request') }]);
+});
+
 it("the log names a write that refuses the client after it has changed rows, and none that has changed nothing", async () => {
   expect([await post("/idle-refusal"), await post("/late-refusal")]).toEqual(["409", "409"]);
   await until(() => logged.length > 0);
