@@ -2,7 +2,7 @@
 import { addressAdvice, rivalAdvice } from "../address-advice.ts";
 import { isDisputed, rivalText, SAID_THERE, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
-import { passingError, warning, type FindingLine } from "./finding-line.ts";
+import { passingError, trouble, warning, type FindingLine } from "./finding-line.ts";
 import type { Around, JudgedView } from "./judged-view.ts";
 
 const SUBJECT = "addresses";
@@ -136,7 +136,9 @@ function unheldLine(address: ClusterAddress, proxies: JudgedView["proxies"]): Fi
   const silent = silentOn(address, proxies);
   if (silent.length > 0) {
     const text = `it is not known which proxy has ${ip}: none that answers, and there is no answer from ${silent.join(", ")}`;
-    return passingError(SUBJECT, text, "run hotspare doctor on the machines of the silent proxies, too");
+    // Healthy proxies are silent, too, if the fault lies with the machine that asks.
+    const follows = [[trouble.tlsSwitch, trouble.stranger, trouble.network]];
+    return passingError(SUBJECT, text, "run hotspare doctor on the machines of the silent proxies, too", { follows });
   }
   const mend =
     problems.length > 0

@@ -408,6 +408,19 @@ test("a certificate that has expired only by a clock that is years ahead stands 
   expect(errors.find(({ text }) => text.includes(reason))).toMatchObject({ stays: false });
 });
 
+test("an address whose holder is silent only because of the certificate of this machine stands below that", () => {
+  const concerns = [{ reason: "tls.control.cert: the certificate of CN=m1 expired on 2026-01-01", isRejected: true }];
+  const files = { cert: "/tls/m1.crt", key: "/tls/m1.key", ca: "/tls/ca.crt" };
+  const unknown = { holder: null, problems: [], claimants: [], doubted: [], able: [], rivals: [] };
+  const addresses = [{ ip: "192.0.2.100/24", on: "eth0", pool: null, ...unknown }];
+  const tls = [{ section: "control" as const, files, trouble: null, concerns, openKey: null }];
+  const errors = diagnose(facts({ tls, status: { ...status, addresses } })).filter(({ level }) => level === "error");
+  expect(errors.map(({ subject, cause }) => [subject, cause])).toEqual([
+    ["certificates", null],
+    ["addresses", concerns[0]?.reason],
+  ]);
+});
+
 test("a worker that ends only because of the clock of its machine stands below that clock", () => {
   const rejected = "created 1798412130000 is outside the time window; the receiver's clock says 1798404930000";
   const workerProblem = `the worker jobs.mjs ends again and again: HotspareError: Invalid signature: ${rejected}`;
