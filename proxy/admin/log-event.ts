@@ -39,8 +39,11 @@ export const logNotTaken = (log: Log, about: { name: string; from: string; reaso
 export function logEvent(log: Logger, event: ChangeEvent): void {
   const { tone, text } = eventText(event);
   const { type, ...fields } = event;
-  const verdict = event.type === "verdict" && { reason: undefined, ...event.verdict, verdict: event.verdict.type };
-  log[tone === "ok" ? "info" : "warn"]({ event: type, ...fields, ...verdict, type: undefined }, text);
+  const verdict = event.type === "verdict" && {
+    verdict: event.verdict.type,
+    reason: "reason" in event.verdict ? event.verdict.reason : undefined,
+  };
+  log[tone === "ok" ? "info" : "warn"]({ event: type, ...fields, ...verdict }, text);
 }
 
 /** Logs that a node has no common protocol version with this proxy, or (`null`) has one again. */
