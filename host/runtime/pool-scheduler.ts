@@ -3,7 +3,7 @@
  * thread, up to a limit, so that a pool that hangs, is overloaded or crashes does not affect the others. Pools come and
  * go with the configuration and the operators' decisions.
  */
-import type { Clock } from "../../shared/clock.ts";
+import type { Cancel, Clock } from "../../shared/clock.ts";
 import type { Config, PoolConfig } from "../../shared/config/settings/config.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
@@ -51,6 +51,8 @@ const RECONCILE_MS_PER_POOL = 0.1;
 const FEW_POOLS = 16;
 /** Maximum number of pools that open at the same time. */
 const MAX_OPENING = 2;
+/** The end of a handover changes no role here, so the scheduler looks for it this often. */
+const HANDOVER_LOOK_MS = 500;
 
 export class PoolScheduler {
   readonly #options: PoolSchedulerOptions;
@@ -69,6 +71,7 @@ export class PoolScheduler {
   #hasBegun = false;
   #isReconcileDue = false;
   #nextReconcileMs = Number.NEGATIVE_INFINITY;
+  #cancelLook: Cancel = () => undefined;
   #isEnding = false;
   #isClosing = false;
 
@@ -163,6 +166,7 @@ export class PoolScheduler {
    */
   async leave(cause: string, prepare: () => Promise<void>): Promise<void> {
     this.#isEnding = true;
+    this.#cancelLook();
     for (const { pool, executor } of this.#lifecycles.values()) executor?.retire(pool);
     await prepare();
     const { turns, clock } = this.#options;
@@ -177,6 +181,7 @@ export class PoolScheduler {
 
   async close(): Promise<void> {
     this.#isClosing = true;
+    this.#cancelLook();
     await Promise.all([...this.#lifecycles.values()].map((lifecycle) => lifecycle.close()));
     await Promise.all([...this.#executors.map((executor) => executor.stop()), ...this.#stopping]);
   }
@@ -188,7 +193,7 @@ export class PoolScheduler {
     this.#addWantedPools();
     for (const lifecycle of this.#lifecycles.values()) {
       lifecycle.setWanted(this.#isWanted(lifecycle.pool));
-      if (this.#isMisplaced(lifecycle)) lifecycle.relocate();
+      if (this.#isMisplaced(lifecycle)) this.#relocate(lifecycle);
       if (lifecycle.isGone) this.#lifecycles.delete(lifecycle.pool);
     }
   }
@@ -210,14 +215,14 @@ export class PoolScheduler {
   #isWanted(pool: PoolId): boolean {
     if (!this.#config.pools.some(({ id }) => id === pool)) return false;
     if (notInPoolReason(this.#decisions, this.#options.self, pool) === null) return true;
-    const report = this.#reportOf(pool);
-    return report !== null && report.role !== "offline";
+    const status = this.#statusOf(pool);
+    return status !== null && status.report.role !== "offline";
   }
 
-  #reportOf(pool: PoolId): PoolReport | null {
+  #statusOf(pool: PoolId): ReplicaStatus | null {
     const executor = this.#lifecycles.get(pool)?.executor ?? null;
     const nowMs = this.#options.clock.monotonicMs();
-    return executor?.status(nowMs).find(({ report }) => report.pool === pool)?.report ?? null;
+    return executor?.status(nowMs).find(({ report }) => report.pool === pool) ?? null;
   }
 
   /**
@@ -226,8 +231,15 @@ export class PoolScheduler {
    */
   #isMisplaced({ pool, executor }: PoolLifecycle): boolean {
     if (executor !== this.#options.main || !this.#hasThreads) return false;
-    const report = this.#reportOf(pool);
+    const report = this.#statusOf(pool)?.report;
     return report?.role === "standby" && !report.takingOver && !report.serving;
+  }
+
+  /** A pool that moves refuses orders. Until its handover ends, this host must be able to serve in place of the successor. */
+  #relocate(lifecycle: PoolLifecycle): void {
+    if (this.#statusOf(lifecycle.pool)?.isHandingOver !== true) return lifecycle.relocate();
+    this.#cancelLook();
+    this.#cancelLook = this.#options.clock.after(HANDOVER_LOOK_MS, () => this.#reconcile());
   }
 
   // --- Choosing executors

@@ -4,6 +4,7 @@
  */
 import type { FirstDataReport, HostStatusFile } from "../../shared/wire/host-status.ts";
 import type { PoolReport } from "../../shared/wire/reports.ts";
+import type { Handover } from "../operations/handover.ts";
 import type { PoolCheckpoints } from "../replica/pool-checkpoints.ts";
 import type { Replica } from "../replica/replica.ts";
 
@@ -12,17 +13,20 @@ export interface ReplicaStatus {
   readonly statusFileEntry: HostStatusFile["pools"][number];
   /** Time since the last record; absent: this host does not serve the pool. */
   readonly idleMs?: number;
+  /** This host hands the pool over. It may have released it already, and still wait for the successor. */
+  readonly isHandingOver?: true;
 }
 
 export interface ReplicaStatusSource {
   readonly replica: Pick<Replica, "report" | "state" | "logTimeMs">;
   readonly checkpoints: Pick<PoolCheckpoints, "hashes" | "restored">;
+  readonly operations: { readonly handover: Pick<Handover, "inProgress"> };
   /** Returns what this host has for a pool without data; absent: the pool runs no server. */
   readonly firstData?: () => FirstDataReport | undefined;
 }
 
 export function replicaStatusOf(
-  { replica, checkpoints, firstData }: ReplicaStatusSource,
+  { replica, checkpoints, operations, firstData }: ReplicaStatusSource,
   nowMs: number,
 ): ReplicaStatus {
   const report = replica.report(nowMs);
@@ -37,6 +41,7 @@ export function replicaStatusOf(
   return {
     report,
     ...(report.serving && { idleMs: replica.logTimeMs - report.logTimeMs }),
+    ...(operations.handover.inProgress !== null && { isHandingOver: true }),
     statusFileEntry: {
       pool,
       role,

@@ -115,7 +115,8 @@ export class Cluster {
     await pool.start();
     const bootId = randomId<BootId>(systemRandom);
     const hinted = (nowMs: number): HostStatusFile["pools"] => [
-      replicaStatusOf({ replica: pool, checkpoints }, nowMs).statusFileEntry,
+      replicaStatusOf({ replica: pool, checkpoints, operations: { handover: { inProgress: null } } }, nowMs)
+        .statusFileEntry,
     ];
     const statusFiles = new StatusFileWriter({
       vault,

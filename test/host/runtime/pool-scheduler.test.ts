@@ -128,6 +128,22 @@ test("the first pool of a host moves from the main thread to its own thread when
   expect(main.causes).toEqual([expect.stringMatching(STARTING)]);
 });
 
+test("a host that has released its first pool keeps it open until the handover ends, so that it can serve again", async () => {
+  await start(["a"]);
+  main.becomes(A, "primary");
+  scheduler.configure(configWith(["a", "b"]));
+  main.isHandingOver = true;
+  main.becomes(A, "standby");
+  await settled();
+  await clock.pass(5000);
+  await settled();
+  expect([poolsOf(main), main.causes]).toEqual([["a"], []]);
+  main.isHandingOver = false;
+  await clock.pass(1000);
+  await settled();
+  expect([poolsOf(main), ...threads.map(poolsOf)]).toEqual([[], ["b"], ["a"]]);
+});
+
 test("a standby moves its first pool to a thread at once, while many new pools wait for their turn", async () => {
   await start(["a"]);
   isSlow = true;

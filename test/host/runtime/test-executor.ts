@@ -13,6 +13,7 @@ export class TestExecutor implements PoolExecutor {
   /** Why pools have left. */
   readonly causes: string[] = [];
   decisions: Decisions | null = null;
+  isHandingOver = false;
   /** Error with which the next call of that name fails. */
   readonly fails = new Map<string, HotspareError>();
   #listener: () => void = () => undefined;
@@ -83,6 +84,7 @@ export class TestExecutor implements PoolExecutor {
       return {
         report,
         ...(serving && { idleMs: 0 }),
+        ...(this.isHandingOver && { isHandingOver: true }),
         statusFileEntry: { pool, role, slot: 1, lsn: 1, stuckAt: null, stateHashes: [], restored: [] },
       };
     });
