@@ -30,7 +30,7 @@ const NOT_IN_TMP = `${NO_FILE}. The shipped unit gives the host a /tmp of its ow
 const NO_ACCESS =
   "the host may not enter one of its folders. The shipped unit also hides /home and /root; docs/install.md says where an application goes";
 const NO_PLUGIN =
-  "it has no default export that is a function. A server that listens by itself belongs into `run` (--run), not `app`";
+  "it has no default export that is a function. Export a Fastify plugin: export default async function (app, { pool }) { … }. A server that listens by itself belongs into `run` (--run), not `app`";
 const OTHER_FRAMEWORK =
   "it exports an application of Express, and `app` takes a Fastify plugin. Let it listen at process.env.PORT, and put its command into `run` (--run)";
 

@@ -272,6 +272,7 @@ exports.schema = ${text};\nexports.default = () => {};`,
     ["an absent file", null, /no such file\. Correct `app` in hotspare\.yaml/],
     ["one that throws as it is loaded", 'throw new Error("boom");', /boom/],
     ["one without a default export", "export const app = 1;", /no default export/],
+    ["an empty file", "", /Export a Fastify plugin: export default/],
     ["one of Express", "export default Object.assign(() => {}, { listen() {}, handle() {} });", /Express.*`run`/],
     ["a default export that is no function", "export default {};", /no default export that is a function/],
     [
