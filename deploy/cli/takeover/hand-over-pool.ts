@@ -99,6 +99,10 @@ export async function moveToNext(
   try {
     answer = await link.send("handover", node, body, timeoutMs);
   } catch (error) {
+    if (isHotspareError(error) && error.code === "HS_NOT_PRIMARY") {
+      const message = `${host.id} has stopped serving pool ${pool} since this command began, as after another switchover. See hotspare status`;
+      throw new HotspareError(error.code, { pool }, { message, cause: error });
+    }
     // A primary may die after it has released the pool, and the move then goes on without it.
     const isGone = isHotspareError(error) && error.code === "HS_UNREACHABLE";
     if (dryRun || !isHotspareError(error) || (error.code !== "HS_HANDOVER_REFUSED" && !isGone)) throw error;

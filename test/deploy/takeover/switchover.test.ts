@@ -1,5 +1,6 @@
 /** `hotspare switchover`: its messages, and how long it waits. The nodes are fakes; test/cluster has real ones. */
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import type { ProgramReport } from "../../../shared/wire/program-report.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
@@ -155,6 +156,14 @@ test("switchover waits for a host that has just started", async () => {
 test("switchover reports a refused handover if no host works on it", async () => {
   nodes.refuses = () => true;
   expect(await switchover()).toMatchObject({ code: 69, err: expect.stringContaining("HS_HANDOVER_REFUSED") });
+});
+
+test("switchover names the host that has lost the pool since the command looked, as to another switchover", async () => {
+  nodes.refuses = ({ pool }) => {
+    throw new HotspareError("HS_NOT_PRIMARY", { pool });
+  };
+  const { code, err } = await switchover();
+  expect([code, err]).toEqual([69, expect.stringMatching(/host-a has stopped serving pool main.*HS_NOT_PRIMARY/s)]);
 });
 
 test("switchover asks for no handover to an unknown host, or while no host serves", async () => {
