@@ -46,14 +46,19 @@ export function createFile(file: string, content: FileContent): boolean {
 export function replaceFile(file: string, text: string, allowed: () => void): void {
   writeInPlace(file, { text, mode: 0o600, like: statSync(file) }, (temporary) => {
     allowed();
-    try {
-      renameSync(temporary, file);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
-      const solution = "Mount its folder instead, or edit the file outside of the container";
-      throw new Error(`the file is mounted by itself, so it cannot be replaced. ${solution}`, { cause: error });
-    }
+    renameOver(temporary, file, "edit the file outside of the container");
   });
+}
+
+/** Renames onto a file that a person has named. `otherwise` is the second cure for a file that a container mounts. */
+export function renameOver(from: string, file: string, otherwise: string): void {
+  try {
+    renameSync(from, file);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EBUSY") throw error;
+    const solution = `Mount its folder instead, or ${otherwise}`;
+    throw new Error(`the file is mounted by itself, so it cannot be replaced. ${solution}`, { cause: error });
+  }
 }
 
 /** `like`: the file whose mode, owner and group it copies. */

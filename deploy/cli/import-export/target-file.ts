@@ -2,9 +2,9 @@
  * Writes the target file of a restore atomically: works in a folder beside it and renames the result at the end. An
  * interrupted run leaves at most that folder, which the next run deletes.
  */
-import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, rmSync, statSync, type Stats } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync, rmSync, statSync, type Stats } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { syncFolder } from "../../../shared/live-config/durable-file.ts";
+import { renameOver, syncFolder } from "../../../shared/live-config/durable-file.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { CURE } from "../../../shared/vault/access-problem.ts";
 import { giveAll, heirIn } from "../../../shared/vault/folder-owner.ts";
@@ -86,7 +86,7 @@ function publish(file: string, target: string): void {
       throw new Error("the pool runs a server, and has a folder. Name a new one");
     if (replaced) makeLike(file, replaced);
     else giveAll(file, heirIn(dirname(target)));
-    renameSync(file, target);
+    renameOver(file, target, "name another file");
     syncFolder(dirname(target));
   } catch (error) {
     throw unwritable(target, reasonOf(error), error);
