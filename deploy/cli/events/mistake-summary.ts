@@ -104,10 +104,14 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
     mistake(
       `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,
       fields,
-      `, or where that function is called${routeOf(fields)}? After a failed Promise.all this is normal`,
+      `${orAtCaller(fields)} After a failed Promise.all this is normal`,
     ),
   [SLIP_UNUSED]: (fields) =>
-    mistake(`${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`, fields, "?"),
+    mistake(
+      `${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`,
+      fields,
+      orAtCaller(fields),
+    ),
   [WRITE_NESTED]: (fields) =>
     mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
   [CHANGE_DROPPED]: (fields) => mistake(`${prefixOf(fields["request"])}${CHANGE_DROPPED}`, fields),
@@ -165,7 +169,9 @@ const LEFT_RUNNING = "nobody awaits its function. If a timer calls it, stop that
 const TIMER_ON_STANDBY =
   'each host runs the timers of the application. Start yours on the event "primary" and stop it on "standby" (pool.on), or use a job';
 
-const routeOf = ({ route }: Fields): string => (typeof route === "string" ? ` in the route at ${text(route)}` : "");
+/** A helper may rightly return the promise of its call, so that its caller lacks the `await`. */
+const orAtCaller = ({ route }: Fields): string =>
+  `, or where that function is called${typeof route === "string" ? ` in the route at ${text(route)}` : ""}?`;
 
 const requestOf = ({ method, path }: Fields): string => `${text(method)} ${text(path)}`;
 

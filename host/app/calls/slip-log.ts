@@ -125,7 +125,8 @@ export class SlipLog {
   /** The calls have ended before the answer, but nobody looked at their results. */
   unused(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place } of slips)
-      if (this.#isNewFor(request, place)) this.#log.warn({ call, place, ...fieldsOf(request) }, SLIP_UNUSED);
+      if (this.#isNewFor(request, place))
+        this.#log.warn({ call, place, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_UNUSED);
   }
 
   /** The handler ends its answer on the connection itself, where no hook of Fastify sees it. */

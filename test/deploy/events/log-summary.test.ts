@@ -150,9 +150,17 @@ const told: [string, string, string, string][] = [
   ],
   [
     "where an `await` is missing, although the call had ended",
-    line({ level: 40, msg: SLIP_UNUSED, method: "GET", path: "/", call: "pool.read", place: "/a/app.ts:6:1" }),
+    line({
+      level: 40,
+      msg: SLIP_UNUSED,
+      method: "GET",
+      path: "/",
+      call: "pool.read",
+      place: "/a/db.ts:6:1",
+      route: "/a/app.ts:9:1",
+    }),
     "trouble",
-    "GET /: nobody awaited pool.read. Is an `await` missing at /a/app.ts:6:1?",
+    "GET /: nobody awaited pool.read. Is an `await` missing at /a/db.ts:6:1, or where that function is called in the route at /a/app.ts:9:1?",
   ],
   [
     "where a value is missing",

@@ -237,6 +237,7 @@ it("the log names the missing `await` if the handler fails because it takes the 
   await until(() => logged.some(({ msg }) => msg === "a request failed"));
   const unused = logged.find(({ msg }) => msg.startsWith("an application did not await"));
   expect(unused?.place).toContain(placeOf("/promised", "pool.write"));
+  expect(unused).toMatchObject({ route: expect.stringContaining(placeOf("/promised", "/promised")) });
 });
 
 it("a client gets the whole stream of a handler that sends it without `return`", async () => {
