@@ -42,8 +42,6 @@ export function sendErrorResponse(
 
 /** Such a header would make the answer to its own error fail, too, and Fastify would then send the text of that error. */
 export function removeInvalidHeaders(reply: FastifyReply): void {
-  // Node.js throws if a header is removed after the head has left.
-  if (reply.raw.headersSent) return;
   for (const [name, value] of Object.entries(reply.getHeaders())) {
     try {
       validateHeaderName(name);

@@ -135,6 +135,24 @@ it.each([
   expect(lines).toMatchObject([{ msg: "a request failed" }]);
 });
 
+it("the log has the error of a handler that fails with an invalid header after its head has left", async () => {
+  const streams: App = async (app) => {
+    app.get("/late", async (_request, reply) => {
+      reply.raw.writeHead(200).write("begun");
+      void reply.header("x-name", "€");
+      throw new Error("the handler's own");
+    });
+  };
+  const app = { name: "test", register: streams, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  const listener = createServer((request, response) => own.handle(request, response)).listen(0, "127.0.0.1");
+  onTestFinished(() => (listener.close(), own.close()));
+  await once(listener, "listening");
+  const { port } = listener.address() as AddressInfo;
+  await expect(fetch(`http://127.0.0.1:${port}/late`).then((answer) => answer.text())).rejects.toThrow(TypeError);
+  expect(lines).toMatchObject([{ msg: "a request failed", err: { message: "the handler's own" } }]);
+});
+
 it.each(["", "&fails=yes"])(
   "the application's own error handler can answer after an invalid header%s",
   async (more) => {
