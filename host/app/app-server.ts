@@ -308,9 +308,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     if (scope !== null) scope.hasThrown = true;
     if (scope?.isExplained !== true) noteError(request, error);
     if (isOfUser && scope?.isExplained === false && access.serving) logKeptRefusal(request, error);
-    // A handler that uses a promise in place of its result throws a TypeError, or refuses the request.
-    if (scope !== null && (error instanceof TypeError || (error.statusCode ?? 500) < 500))
-      slips.unused(scope.calls.unawaited, request);
+    if (scope !== null) slips.thrown(error, scope.calls, request);
     if (scope === null) done();
     else scope.answer.passError(done);
   });

@@ -129,6 +129,15 @@ export class SlipLog {
         this.#log.warn({ call, place, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_UNUSED);
   }
 
+  /** A handler that uses a promise in place of its result throws a TypeError, or refuses the request. */
+  thrown(error: { readonly statusCode?: number }, calls: PoolCalls, request: FastifyRequest): void {
+    const { unawaited } = calls;
+    if (error instanceof TypeError || (error.statusCode ?? 500) < 500) this.unused(unawaited, request);
+    // A helper has awaited its call, but the handler has not awaited the helper.
+    if (error instanceof TypeError && unawaited.length === 0 && calls.lastFailure === null)
+      this.waited(calls.open, request);
+  }
+
   /** The handler ends its answer on the connection itself, where no hook of Fastify sees it. */
   endedRaw(
     { calls, hasThrown }: { readonly calls: PoolCalls; readonly hasThrown: boolean },

@@ -8,6 +8,12 @@ const BY_NAME = "select * from t where name = ?";
 export const carelessResults: App = async (app, { pool }) => {
   app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
   app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
+  app.post("/helper-rows", async (request) => {
+    const all = async (): Promise<unknown[]> => await pool.read(request, (db) => db.prepare(BY_NAME).all("x"));
+    const rows = all() as unknown as unknown[];
+    await Promise.resolve();
+    return rows.map(String);
+  });
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
   app.post("/random-id", async (request) => {
     const id = randomUUID();

@@ -240,6 +240,15 @@ it("the log names the missing `await` if the handler fails because it takes the 
   expect(unused).toMatchObject({ route: expect.stringContaining(placeOf("/promised", "/promised")) });
 });
 
+it("the log names the missing `await` if the handler fails because it takes the promise of a helper for the result", async () => {
+  expect(await post("/helper-rows")).toBe("500");
+  await until(() => logged.some(({ msg }) => msg === "a request failed"));
+  expect(logged.find(({ msg }) => msg.includes("did not await"))).toMatchObject({
+    call: "pool.read",
+    route: expect.stringContaining(placeOf("/helper-rows", "/helper-rows")),
+  });
+});
+
 it("a client gets the whole stream of a handler that sends it without `return`", async () => {
   expect(await (await fetch(`${careless.address}/unreturned`)).text()).toBe(readFileSync(APP, "utf8"));
 });
