@@ -164,7 +164,7 @@ export class JobRun {
           throw error;
         }
       };
-      await Promise.race([runAsJob(this.claim, work), stopped]);
+      await Promise.race([runAsJob({ ...this.claim, declaredAt: this.#options.declaredAt }, work), stopped]);
       await Promise.race([this.calls.over(), stopped]);
       // Also if the job did not wait for it: what it writes must not get lost.
       const end = this.#end ?? this.#complete([], job.complete);

@@ -8,6 +8,8 @@ export interface CurrentJob {
   readonly id: string;
   readonly name: string;
   readonly token: number;
+  /** File and line at which the application declares its jobs. */
+  readonly declaredAt?: string | null | undefined;
 }
 
 /** An application may bring its own copy of this module, and another thread has no other way to it. */
@@ -17,10 +19,13 @@ const storage = new AsyncLocalStorage<CurrentJob>();
 const RUNNING = Symbol.for("hotspare.running-jobs");
 const shared = globalThis as unknown as Record<symbol, Set<CurrentJob> | undefined>;
 
-export async function runAsJob({ id, name, token }: CurrentJob, run: () => Promise<unknown>): Promise<void> {
+export async function runAsJob(
+  { id, name, token, declaredAt }: CurrentJob,
+  run: () => Promise<unknown>,
+): Promise<void> {
   place[Symbol.for(KEY)] = () => storage.getStore();
   const running = (shared[RUNNING] ??= new Set());
-  const job: CurrentJob = { id, name, token };
+  const job: CurrentJob = { id, name, token, declaredAt };
   running.add(job);
   try {
     await storage.run(job, run);

@@ -14,8 +14,9 @@ import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
 import type { AppWorker } from "../app-worker.ts";
 import { importModule } from "../modules/import-module.ts";
 import { onDroppedJob } from "../calls/dropped-jobs.ts";
+import { placeOfProperty } from "../calls/source/source-text.ts";
 import { LEFT, LOOK_MS, UNANSWERED } from "./busy-limit.ts";
-import { currentJob, onlyJob } from "./current-job.ts";
+import { currentJob, onlyJob, type CurrentJob } from "./current-job.ts";
 import { WorkerClient } from "./worker-client.ts";
 import type { FromAppWorker, ToAppWorker, AppWorkerConfig } from "./worker-messages.ts";
 import { hasUnstartedJobs, onJobFailure, onUnknownJob, sendNotice } from "./worker-notices.ts";
@@ -35,11 +36,15 @@ process.on("exit", (code) => {
   if (job === null) return tellOnlyJob();
   // `process.exit` calls this, so the stack leads to the line of the job.
   const place = lastError === null ? withLongStacks(() => nearestPlace(new Error("exit"))) : lastError.place;
-  const at = place === null ? "" : ` at ${place}`;
+  const at = place === null ? inJob(job) : ` at ${place}`;
   const why = lastError === null ? "" : `: ${lastError.error}`;
   const reason = `it ended its process with exit code ${code}${at}${why}`.slice(0, MAX_REASON_LETTERS);
   sendNotice({ type: "job", ...job, reason });
 });
+
+/** An error of a stream or a socket has no line of the application. */
+const inJob = ({ name, declaredAt }: CurrentJob): string =>
+  typeof declaredAt === "string" ? ` in the job at ${placeOfProperty(declaredAt, name)}` : "";
 
 /** Names the job whose attempt has failed, without the claim that it is to blame. */
 function tellOnlyJob(): void {

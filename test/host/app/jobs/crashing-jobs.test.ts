@@ -1,4 +1,5 @@
 /** Jobs that end their process, or keep it busy for ever. */
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { OWN_CODE } from "../../../../host/app/calls/pool-calls.ts";
 import { until } from "../../../until.ts";
@@ -23,6 +24,15 @@ test("a job that ends its process with an error that nobody catches is set aside
   const [job] = await jobs();
   expect(job?.state).toBe("failed");
   expect(job?.error).toMatch(/^it ended its process with exit code 1 at .*job-worker\.ts:\d+:\d+: no ink$/);
+});
+
+test("a job that ends its process with an error that names no line is set aside with the line of the job", async () => {
+  await add("streaming");
+  await ended();
+  const [job] = await jobs();
+  const [, file = "", line] = /^it ended .* code 1 in the job at (.*):(\d+): ENOENT/.exec(job?.error ?? "") ?? [];
+  expect(job?.error).toContain("in the job at");
+  expect(readFileSync(file, "utf8").split("\n")[Number(line) - 1]).toContain("streaming:");
 });
 
 test.each(["complete", "complete in the same moment", "its end", "step"])(

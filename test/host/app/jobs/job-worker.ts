@@ -1,7 +1,7 @@
 /** Jobs that work, fail, wait, and end their process. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { EventEmitter, once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { createReadStream, existsSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { newJob, runJobs, type RunningJob } from "../../../../host/api/public.ts";
 
@@ -170,6 +170,8 @@ export default runJobs({
         }, 10);
       }),
   },
+  /** Nobody listens for the error of its stream, which names no line of the application. */
+  streaming: { run: () => new Promise((resolve) => void createReadStream("nope.csv").on("data", resolve)) },
   /** Does not await a helper that fails in the first attempt. */
   impatient: {
     run: async ({ token, id, data, step, complete }) => {
