@@ -7,7 +7,7 @@ import type { ProxyStatus } from "../proxy-status.ts";
 import { findings } from "./findings.ts";
 import { mayStillWait } from "./job-findings.ts";
 import { isOfSilentHost } from "./node-findings.ts";
-import { warnsOfServed } from "./pool-findings.ts";
+import { isFoundByPrimary, warnsOfServed } from "./pool-findings.ts";
 
 export interface Attention {
   /** Takes the status of each minute. */
@@ -44,7 +44,8 @@ export function attentionOf(publish: (event: ChangeEvent) => void): Attention {
         if (before.get(headline) === false) publish({ type: "attention", headline, detail, isOver: false });
       const ended = [...before].filter(([headline, isTold]) => isTold && !known.has(headline));
       const isHidden = (headline: string): boolean =>
-        (warnsOfServed(headline) && (hasMoved || hasOutage(status))) ||
+        (warnsOfServed(headline) && hasOutage(status)) ||
+        (isFoundByPrimary(headline) && hasMoved) ||
         mayStillWait(headline, status.pools) ||
         isOfSilentHost(headline, status.hosts);
       known = new Map([...known, ...ended.filter(([headline]) => isHidden(headline))]);

@@ -326,7 +326,9 @@ const WITHOUT_SUCCESSOR = "served, but no other host could take over.";
 
 /** Such a warning also ends when the pool is not served at all, which is no all-clear. */
 export const warnsOfServed = (headline: string): boolean =>
-  headline.endsWith(WITHOUT_SUCCESSOR) || headline === FILES_ARE_LOST;
+  headline.endsWith(WITHOUT_SUCCESSOR) || isFoundByPrimary(headline);
+
+export const isFoundByPrimary = (headline: string): boolean => headline === FILES_ARE_LOST;
 
 /** The doctor asks the hosts themselves what each one lacks, so that it also knows when no proxy answers. */
 export function withoutSuccessor({ pools, hosts }: JudgedView, around: Around): readonly Finding[] {

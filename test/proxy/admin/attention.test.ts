@@ -70,6 +70,13 @@ test("a pool without a successor gets no all-clear when it is not served at all"
   ]);
 });
 
+test("a pool without a successor gets its all-clear also while it moves again and again, as under up --watch", () => {
+  const well = statusOf(followed());
+  const lone = { ...well, pools: well.pools.map((pool) => ({ ...pool, next: null })) };
+  const moved = { ...well, pools: well.pools.map((pool) => ({ ...pool, epoch: pool.epoch + 1 })) };
+  expect([lone, lone, moved].map(next)).toMatchObject([[], [{ isOver: false }], [{ isOver: true }]]);
+});
+
 test("lost files that two hosts report are one line of doctor", () => {
   const well = statusOf(followed());
   const hosts = well.hosts.map((host) => ({ ...host, alarms: [`main: ${LOST_FILES}: 1 or more, such as a`] }));
