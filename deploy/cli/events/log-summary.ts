@@ -135,6 +135,11 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     "the program answers": ({ node, pool, ms }) => ({
       ...news(`the server of pool ${text(pool)} answers at ${text(node)}, ${text(ms)} ms after its start`),
       isSingle: true,
+      start: "answers",
+    }),
+    "the program does not run": (fields) => ({
+      ...otherTrouble(text(fields["node"]), fields, placeInApplication),
+      ...(text(fields["reason"]).startsWith("before it answered") && { start: "failed" }),
     }),
     // Each node reports it, and one restart is enough.
     [NEEDS_RESTART]: ({ pendingRestart }) =>

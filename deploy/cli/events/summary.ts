@@ -28,6 +28,8 @@ export interface LogSummary {
   readonly cause?: string;
   /** Why the host cannot load the application. Each host finds the same at each start. */
   readonly loadError?: string;
+  /** How a start of the pool's server has ended. */
+  readonly start?: "failed" | "answers";
   /** A trouble that lasts, or its end. An end without a beginning is not shown: proxies also report it of a host that is new. */
   readonly lasting?: { readonly of: string; readonly over: boolean };
 }

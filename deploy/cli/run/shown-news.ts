@@ -44,6 +44,10 @@ export class ShownNews {
   readonly #unloaded = new Map<string, boolean>();
   /** The last end of a worker, and the one before the last change. A worker that was starting then ends once more in that way. */
   #workerEnds: { readonly last: string | null; readonly earlier: string | null } = { last: null, earlier: null };
+  /** What was printed since the last start of a server ended. */
+  readonly #printed = new Set<string>();
+  /** What failed starts of the present code have printed. Each host prints the same at each attempt. */
+  #ofFailedStarts: ReadonlySet<string> = new Set();
   #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
@@ -53,6 +57,7 @@ export class ShownNews {
   /** Calls `show` at once, later if the trouble may pass and does not, or never. */
   tell(news: LogSummary, node: string, show: (text: string) => void): void {
     if (news.follows !== undefined) this.#noteLoaded(node);
+    if (news.start !== undefined) this.#noteStart(news.start);
     if (news.loadError !== undefined && !this.#isNewLoadError(news.loadError, node)) return;
     if (news.text.includes(WORKER_END) && !this.#isNewWorkerEnd(news.text)) return;
     const key = `${node} ${news.lasting?.of}`;
@@ -70,6 +75,7 @@ export class ShownNews {
   forgetTexts(): void {
     this.#texts.clear();
     this.#workerEnds = { last: null, earlier: this.#workerEnds.last };
+    this.#forgetPrints();
     this.#loadErrors.clear();
   }
 
@@ -104,11 +110,24 @@ export class ShownNews {
       return null;
     }
     this.#inJobStack.delete(node);
+    if (this.#printed.size < MOST_PRINTS) this.#printed.add(line);
+    if (this.#ofFailedStarts.has(line)) return null;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#prints.sinceMs > SAME_MS) this.#prints = { sinceMs: nowMs, count: 0 };
     this.#prints.count += 1;
     if (this.#prints.count <= MOST_PRINTS) return `${node} | ${line}`;
     return this.#prints.count === MOST_PRINTS + 1 ? "the application prints more: see the logs of the hosts" : null;
+  }
+
+  #noteStart(end: "failed" | "answers"): void {
+    const printed = new Set(this.#printed);
+    this.#forgetPrints();
+    if (end === "failed") this.#ofFailedStarts = printed;
+  }
+
+  #forgetPrints(): void {
+    this.#printed.clear();
+    this.#ofFailedStarts = new Set();
   }
 
   /** The code runs again, so the same error would be news. */

@@ -164,3 +164,21 @@ it("up does not show the last end of a worker again after a change, unless it go
   shown.forgetTexts();
   expect([end(), end()]).toEqual([1, 2]);
 });
+
+it("up shows once what a server prints at each of its failed starts, until it changes or answers", () => {
+  const shown = new ShownNews(new HandClock());
+  const tell = (fields: object, node: string): void =>
+    shown.tell(summarizeLine(JSON.stringify(fields), node)!, node, () => undefined);
+  const fail = (node: string, line = "SyntaxError: missing )"): string | null => {
+    const text = shown.printOf(node, line);
+    tell({ level: 50, msg: "the program does not run", reason: "before it answered on $PORT (1), it ended" }, node);
+    return text;
+  };
+  const first = "host-a | SyntaxError: missing )";
+  expect([fail("host-a"), fail("host-a"), fail("host-b")]).toEqual([first, null, null]);
+  expect(fail("host-b", "another error")).toBe("host-b | another error");
+  shown.forgetTexts();
+  expect([fail("host-a"), fail("host-a")]).toEqual([first, null]);
+  tell({ level: 30, msg: "the program answers", pool: "main", ms: 1 }, "host-a");
+  expect(fail("host-a")).toBe(first);
+});
