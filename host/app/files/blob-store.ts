@@ -93,7 +93,8 @@ export class BlobStore {
     try {
       const held: Buffer[] = [];
       for await (const chunk of chunks()) held.push(chunk);
-      yield* held;
+      // `yield*` of an array would replace the error of a reader that gives up.
+      for (const chunk of held) yield chunk;
     } finally {
       this.#heldBytes -= object.bytes;
     }
@@ -177,5 +178,5 @@ async function* readTwice(chunks: () => AsyncIterable<Buffer>): AsyncGenerator<B
     if (held.length === 0 && crc32(chunk) === checksums.shift()) yield chunk;
     else held.push(chunk);
   }
-  yield* held;
+  for (const chunk of held) yield chunk;
 }

@@ -1,4 +1,7 @@
 import { createHash, randomBytes } from "node:crypto";
+import { once } from "node:events";
+import { Readable } from "node:stream";
+import { finished } from "node:stream/promises";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { PART_BYTES } from "../../../../host/app/files/split-stream.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
@@ -45,6 +48,12 @@ describe("the content of a file", () => {
     const entry = await pool.store("a", LARGE);
     const found = await allOf(pool.files.read(entry, { start, end }));
     expect(found.equals(LARGE.subarray(start, end))).toBe(true);
+  });
+
+  test("keeps the error of a reader that gives up, as pipeline does for a client that has left", async () => {
+    const stream = Readable.from(pool.files.read(await pool.store("a", LARGE)), { objectMode: false });
+    await once(stream, "readable");
+    await expect(finished(stream.destroy(new Error("the client has left")))).rejects.toThrow("the client has left");
   });
 
   test("is stored once, whoever sends it, also as part of a larger file", async () => {
