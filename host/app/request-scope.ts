@@ -16,7 +16,7 @@ import { unseen } from "../../shared/runtime/application-place.ts";
 import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { LeavingAnswer } from "./calls/leaving-answer.ts";
-import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
+import { OWN_CALLBACK, PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import { catchPipedErrors } from "./calls/responses/piped-stream.ts";
 import { placeOfRoute } from "./calls/route-place.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
@@ -79,7 +79,11 @@ export class RequestScope {
     // In `raw.end(pool.write(…))` JavaScript looks `end` up before the first call.
     if (!isSafe) hold();
     this.calls = new PoolCalls({
-      tell,
+      tell: (slip) => {
+        // An uncaught error stops the parser that reads the body, so the connection can carry no further request.
+        if (slip.call === OWN_CALLBACK && isStalled(request.raw)) raw.shouldKeepAlive = false;
+        tell(slip);
+      },
       route: () => placeOfRoute(request),
       request: () => this.line,
       content: () => (this.#hash?.rest === null ? this.#hash.digest() : null),
@@ -296,6 +300,10 @@ export class RequestScope {
       : `this request has a write named ${name} already`;
   }
 }
+
+/** Returns whether the rest of a body is missing, although there is room for it. */
+const isStalled = (body: FastifyRequest["raw"]): boolean =>
+  !body.complete && body.readableLength < body.readableHighWaterMark;
 
 /** The stack of the write ends in a helper that has waited, so only the route tells where the `await` is missing. */
 function tooLate(route: string | null): string {

@@ -51,7 +51,7 @@ export function libraryOf(error: unknown): string | null {
 const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
 
 /** Only an application or its client causes these, also if the stack does not show it, as in `then(pool.files.read)`. */
-const OF_INPUT = /^HS_(?:WRITE_MISUSE|JOB_INVALID|BODY_|MEDIA_TYPE)/;
+const OF_INPUT = /^HS_(?:WRITE_MISUSE|JOB_INVALID|FILE_EXPIRED|BODY_|MEDIA_TYPE)/;
 
 /** Codes with which Hotspare refuses an argument or a call. */
 const OF_CALLER = /^(?:HS_(?:JOB|ID|WRITE|USAGE|REQUEST)|ERR_INVALID_ARG)/;
@@ -69,7 +69,25 @@ function placeOfMisuse(error: object): string | null {
 export function isOfApplication(error: unknown): boolean {
   if (!(error instanceof Error) || (placeInApplication(error) ?? placeOfMisuse(error)) !== null) return true;
   const code = String((error as NodeJS.ErrnoException).code);
-  return OF_INPUT.test(code) || (!placesOf(error).some(isOwn) && !OF_HOST.test(code));
+  return OF_INPUT.test(code) || (!makersOf(error).some(isOwn) && !OF_HOST.test(code));
+}
+
+/** The frames of a listener of Node's streams, which makes an error if its stream closes too early. */
+const IN_STREAM_LISTENER = /^[^]*?\(node:internal\/(?:web)?streams\/[^]*?\.emit \(node:events:/;
+
+/** The places of the code that has made the error. Hotspare passes on the events of a response, which does not count. */
+const makersOf = (error: object): readonly string[] => {
+  const [listener] = IN_STREAM_LISTENER.exec("stack" in error ? String(error.stack) : "") ?? [];
+  return listener !== undefined && placesOf({ stack: listener }).length === 0 ? [] : placesOf(error);
+};
+
+/** Returns whether Node.js has made the error by itself: for a command that failed, for bad content, or for a stream that closed. */
+export function isOfNodeAlone(error: NodeJS.ErrnoException): boolean {
+  // A failed call of the system may be a fault of this machine.
+  const isOfMachine = error.syscall !== undefined || OF_HOST.test(String(error.code));
+  return (
+    hasWholeStack(error) && makersOf(error).length === 0 && !isOfMachine && error.code !== "ERR_INTERNAL_ASSERTION"
+  );
 }
 
 /** Like `placeInApplication`, for an error that nobody caught. One of its SQL, or of its use of `db`, is the application's although Hotspare throws it. */
@@ -82,7 +100,7 @@ export function placeOfCrash(error: unknown): string | null {
   if (typeof error !== "object" || error === null) return UNTOLD;
   const [place, origin] = [placeInApplication(error), ORIGIN in error ? String(error[ORIGIN]) : null];
   if (place !== null) return `${place}${/, begun by .*/.exec(origin ?? "")?.[0] ?? ""}`;
-  return placesOf(error).some(isOwn) ? null : origin;
+  return makersOf(error).some(isOwn) ? null : origin;
 }
 
 /** A property, so that it reaches another thread with the error. */
@@ -184,9 +202,22 @@ export function isRefusedInOwnCallback(error: NodeJS.ErrnoException): boolean {
 /** Returns whether the whole stack is there, and has functions of the application or its libraries but none of Hotspare. */
 export function isOfOthersAlone(error: Error): boolean {
   const places = placesOf(error);
-  const isWhole = (error.stack ?? "").split("\n    at ").length <= FRAMES;
-  return isWhole && places.length > 0 && !places.some(isOwn);
+  return hasWholeStack(error) && places.length > 0 && !places.some(isOwn);
 }
+
+const hasWholeStack = ({ stack = "" }: Error): boolean => stack.split("\n    at ").length <= FRAMES;
+
+/** The functions of Fastify that call a handler or a hook. In a bundle only their names are left. */
+const CALLS_HANDLER = /\n\s+at (?:preHandlerCallback|hookIterator)/;
+
+/**
+ * Returns whether the application or a library has made the error during a handler or hook. Fastify catches what these throw, so
+ * a later callback has thrown it, as after `process.nextTick(callback, error)`.
+ */
+export const isMadeInHandler = (error: NodeJS.ErrnoException): boolean =>
+  CALLS_HANDLER.test(error.stack ?? "") &&
+  (placeInApplication(error) ?? libraryOf(error)) !== null &&
+  !OF_HOST.test(String(error.code));
 
 /** Returns whether the application or a library has made the error, and an `error` event had no listener. Node.js marks such errors. */
 export function isUnheardEvent(error: NodeJS.ErrnoException): boolean {

@@ -4,7 +4,9 @@
  */
 import type { EventEmitter } from "node:events";
 import {
+  isMadeInHandler,
   isOfApplication,
+  isOfNodeAlone,
   isOfOthersAlone,
   isOfOwnCallback,
   isOfOwnTick,
@@ -33,9 +35,7 @@ const OF_PATH = /^(?:ENOENT|ENOTDIR|EISDIR|EEXIST|ENOTEMPTY|ENAMETOOLONG)$/;
 
 /** Nor would it reach a server that is down. Hotspare listens to the errors of all its own connections. */
 const OF_CONNECTING = /^(?:connect|getaddrinfo)$/;
-const OF_BROKEN_CONNECTION = /^(?:ECONNRESET|EPIPE|ETIMEDOUT)$/;
-/** Nor would it unpack the same upload. Hotspare unpacks nothing in a stream without a listener. */
-const OF_UNPACKING = /^Z_(?:DATA|BUF)_ERROR$/;
+const OF_BROKEN_CONNECTION = /^(?:ECONNRESET|EPIPE|EPROTO|ETIMEDOUT)$/;
 
 let isForgiving = false;
 let forgiven: Error | null = null;
@@ -69,7 +69,7 @@ export function catchListenerSlips(emitter: EventEmitter, { around, hear }: List
       return around(() => emit(event, ...values));
     } catch (error) {
       if (event === "error" || !(error instanceof Error)) throw error;
-      if (placeInApplication(error) === null && !isUnheardEvent(error)) throw error;
+      if (placeInApplication(error) === null && !isUnheardEvent(error) && !isOfNodeAlone(error)) throw error;
       hear(error);
       return true;
     }
@@ -93,9 +93,11 @@ function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolea
 function failsOnlyRequest(error: NodeJS.ErrnoException, isApart: boolean): boolean {
   const { stack = "", code = "", syscall = "" } = error;
   const isOnPurpose = stack.includes("node:internal/timers") && placeInApplication(error) !== null;
-  if (isUnheardEvent(error)) return true;
+  if (isUnheardEvent(error) || isMadeInHandler(error)) return true;
   if (isApart) return OF_PATH.test(code) || (!isOnPurpose && isOfApplication(error));
-  if (OF_CONNECTING.test(syscall) || OF_BROKEN_CONNECTION.test(code) || OF_UNPACKING.test(code)) return true;
+  if (OF_CONNECTING.test(syscall) || OF_BROKEN_CONNECTION.test(code)) return true;
+  // Nor would it unpack the same upload, or keep a client that leaves. Hotspare throws none of these in a callback.
+  if (isOfNodeAlone(error)) return true;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
   return OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

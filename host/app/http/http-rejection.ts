@@ -4,10 +4,13 @@ import { makeProblem, PROBLEM_TYPE, type Problem } from "../../../shared/wire/pr
 
 export const TOO_SLOW = "ERR_HTTP_REQUEST_TIMEOUT";
 export const TOO_LARGE = "HPE_HEADER_OVERFLOW";
+/** An uncaught error that the host has survived has stopped the parser of this connection for good. */
+const PARSER_STOPPED = "HPE_JS_EXCEPTION";
 
 /** Sends the answer for `error`, a code of Node.js, and closes the connection. */
 export function rejectClient({ code }: { readonly code?: string }, socket: Duplex): void {
-  if (!socket.writable || socket.destroyed) return void socket.destroy();
+  // The request may be valid, and of another client. Without an answer a proxy sends it again.
+  if (!socket.writable || socket.destroyed || code === PARSER_STOPPED) return void socket.destroy();
   socket.end(closingResponse(clientProblem(code), ""));
 }
 

@@ -1,13 +1,29 @@
 /** An application whose libraries call back. Each client can make these callbacks fail, at one host after the other. */
+import { execFile } from "node:child_process";
+import { createDecipheriv } from "node:crypto";
 import { once } from "node:events";
+import { get } from "node:https";
 import { connect, createServer, type AddressInfo } from "node:net";
-import { Transform } from "node:stream";
+import { finished, pipeline, Readable, Transform, Writable, promises as streams } from "node:stream";
+import { Worker } from "node:worker_threads";
+import { createBrotliDecompress } from "node:zlib";
 import { createTransport } from "nodemailer";
 import { Server } from "socket.io";
-import type { App } from "../../../../host/app/app.ts";
+import { fileTables, type App } from "../../../../host/api/public.ts";
+
+export const schema = [fileTables];
+
+const begun = (): Readable => {
+  const stream = new Readable({ read: () => undefined });
+  stream.push("begun");
+  return stream;
+};
+const rethrow = (error?: Error | null): void => {
+  if (error) throw error;
+};
 
 // oxlint-disable-next-line import/no-default-export -- an application is the default export of its module
-export default (async (app) => {
+export default (async (app, { pool }) => {
   const rude = createServer((socket) => socket.on("error", () => undefined).end("554 go away\r\n"));
   const breaking = createServer((socket) => socket.once("data", () => socket.resetAndDestroy()));
   await Promise.all([rude, breaking].map((server) => once(server.listen(0, "127.0.0.1").unref(), "listening")));
@@ -32,5 +48,27 @@ export default (async (app) => {
     });
   });
   app.post("/reset", () => void connect(at(breaking)).resume().write("hello"));
+  app.post("/command", () => void execFile("false", rethrow));
+  app.post("/slow-command", () => void execFile("sleep", ["9"], { timeout: 1 }, rethrow));
+  app.post("/no-tls", () => void get(at(rude)));
+  app.post("/aborted", () => void get({ ...at(breaking), signal: AbortSignal.abort() }));
+  app.post("/no-brotli", (request) => void request.raw.pipe(createBrotliDecompress()).resume());
+  app.post("/no-cipher", (request) => {
+    request.raw.pipe(createDecipheriv("aes-128-cbc", Buffer.alloc(16), Buffer.alloc(16))).resume();
+  });
+  app.post("/no-thread", () => void new Worker("./absent.js"));
+
+  app.post("/next-tick", () => process.nextTick(rethrow, new Error("at once")));
+  app.post("/answered-tick", () => (process.nextTick(rethrow, new Error("at once")), "ok"));
+  app.post("/hook-tick", { onRequest: () => process.nextTick(rethrow, new Error("bad token")) }, () => "ok");
+  app.post("/deleted-file", (_, reply) => {
+    void streams.pipeline(pool.files.read({ sha256: "0".repeat(64), bytes: 1 }), reply.raw);
+  });
+
+  app.get("/download/unawaited", (_, reply) => void streams.pipeline(begun(), reply.raw));
+  app.get("/download/callback", (_, reply) => void pipeline(begun(), reply.raw, rethrow));
+  app.get("/download/web", (_, reply) => void Readable.toWeb(begun()).pipeTo(Writable.toWeb(reply.raw)));
+  app.get("/download/finished", (_, reply) => void streams.finished(begun().pipe(reply.raw)).then(() => undefined));
+  app.get("/download/finished-callback", (_, reply) => void finished(begun().pipe(reply.raw), rethrow));
   new Server(app.server).on("connection", (socket) => socket.on("say", (text, done) => done(JSON.parse(text))));
 }) satisfies App;

@@ -1,4 +1,5 @@
 /** A proxy sends a request again whose host has ended, so one bad upload would end two hosts. */
+import { connect } from "node:net";
 import { join } from "node:path";
 import { io } from "socket.io-client";
 import { expect, it, onTestFinished } from "vitest";
@@ -15,6 +16,14 @@ it.each([
   ["/thrown-error", "go away"],
   ["/thrown-in-listener", "too large"],
   ["/reset", "ECONNRESET"],
+  ["/command", "Command failed"],
+  ["/slow-command", "Command failed"],
+  ["/no-tls", "SSL"],
+  ["/aborted", "aborted"],
+  ["/no-brotli", "Decompression failed"],
+  ["/no-cipher", "final block"],
+  ["/hook-tick", "bad token"],
+  ["/no-thread", "absent.js"],
 ])("a failure in a callback of %s fails only its request", async (path, message) => {
   const init = { method: "POST", headers: { "content-type": "text/csv" }, body: "a,b\n1,2,3\n" };
   expect(await fetch(`${careless.address}${path}`, init)).toHaveProperty("status", 500);
@@ -22,6 +31,42 @@ it.each([
   expect(failures()[0]).toContain(message);
   expect(await post("/first")).toBe("200");
 });
+
+it.each(["/next-tick", "/answered-tick"])(
+  "a callback that fails while Node.js parses a body gets the next request of that connection no 400: %s",
+  async (path) => {
+    const socket = connect(Number(new URL(careless.address).port), "127.0.0.1");
+    const received: string[] = [];
+    socket.on("data", (bytes) => received.push(String(bytes))).on("error", () => undefined);
+    const send = (to: string): void =>
+      void socket.write(`POST ${to} HTTP/1.1\r\nhost: a\r\ncontent-type: text/csv\r\ncontent-length: 1\r\n\r\na`);
+    send(path);
+    await until(() => (received.length > 0 && failures().length > 0) || careless.host.exitCode !== null);
+    expect(failures()).toEqual(["at once"]);
+    if (path === "/next-tick") expect(received[0]).toMatch(/^connection: close/im);
+    send("/first");
+    await until(() => socket.closed);
+    expect(received.join("")).not.toContain("400 Bad Request");
+  },
+);
+
+it("a pipeline without await of a file that was deleted ends no host", async () => {
+  await post("/deleted-file").catch(() => "broken");
+  await until(() => failures().length > 0 || careless.host.exitCode !== null);
+  expect(await post("/first")).toBe("200");
+});
+
+it.each(["unawaited", "callback", "web", "finished", "finished-callback"])(
+  "a client that cancels its download ends no host, although nobody handles that: %s",
+  async (way) => {
+    const answer = await fetch(`${careless.address}/download/${way}`);
+    await answer.body?.cancel();
+    await until(() => failures().length > 0 || careless.host.exitCode !== null);
+    const route = expect.stringContaining("callbacks-app.ts:");
+    expect(logged.find(({ err }) => err !== undefined)).toMatchObject({ path: `/download/${way}`, route });
+    expect(await post("/first")).toBe("200");
+  },
+);
 
 it.each(["polling", "websocket"])("a listener of Socket.IO that fails ends no host: %s", async (transport) => {
   const socket = io(careless.address, { transports: [transport], reconnection: false });
