@@ -115,20 +115,15 @@ export class ReplicaEffects {
     return this.#schemaWork.current ?? { what: APPLIES_JOURNAL, sinceMs, goesOn };
   }
 
-  /** Why nobody knows yet whether the new schema entries suit the rows of the state; `null`: it is known. */
-  get untried(): string | null {
-    return this.#fitness.untried;
+  /** What the trials of the new schema entries have shown so far. */
+  get trial(): Pick<SchemaFitness, "untried" | "trialMs" | "isRetrying"> {
+    return this.#fitness;
   }
 
   /** Whether `checkSchema` would repeat the trial of the new schema entries. */
   get isTrialDue(): boolean {
     const { committer, localState } = this.#options;
     return committer.head === null && this.#fitness.isDue(localState.store);
-  }
-
-  /** See `PoolReport`. */
-  get entriesMs(): number | null {
-    return this.#fitness.trialMs;
   }
 
   stop(): void {

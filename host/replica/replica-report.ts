@@ -15,6 +15,7 @@ import type { Work } from "./schema/schema-work.ts";
 const NEVER_MS = Number.MAX_SAFE_INTEGER;
 /** A longer text would make the report invalid. */
 const MAX_TEXT = 1000;
+const RETRYING = ". The host tries the entries again now";
 /** Attempts to publish one record, some seconds in all, after which the vault counts as refusing it. */
 const MANY_ATTEMPTS = 10;
 /** For so long a host reports that the vault has refused its fence. Proxies repeat their orders more often. */
@@ -65,6 +66,9 @@ function refusedFenceIn({ refusedFence, newestFence }: ReplicaState, now: number
 /** Says why writes are refused. The whole message would also say what became of a write. */
 export const refusalText = ({ code, details, message }: HotspareError, scope = ""): string =>
   `${code}: ${scope}${details["reason"] ?? message}`.slice(0, MAX_TEXT);
+
+/** Without this an operator who has corrected the rows would think that it was not enough. */
+export const retryingText = (problem: string): string => `${problem.slice(0, MAX_TEXT - RETRYING.length)}${RETRYING}`;
 
 /** Returns what the host does that may take long. Proxies do not replace a host that says it, so it must go on. */
 export const workOf = (work: Work | null, now: number): Pick<PoolReport, "work"> =>

@@ -52,7 +52,7 @@ import type { ReplicaHooks } from "./replica-hooks.ts";
 import { PoolListeners, type ListenedEvent } from "../commit/pool-listeners.ts";
 import { ReplicaLog } from "./replica-log.ts";
 import { orderOf, TakeoverOrders } from "./takeover-orders.ts";
-import { refusalText, reportOf, workOf } from "./replica-report.ts";
+import { refusalText, reportOf, retryingText, workOf } from "./replica-report.ts";
 import { ReplicaTicks } from "./replica-ticks.ts";
 import type { AppliedListener, Consistency, PoolAccess, Written } from "../commit/pool-access.ts";
 import { LeadershipCheck } from "./fence-check.ts";
@@ -345,7 +345,8 @@ export class Replica implements PoolAccess {
   // --- For the host -------------------------------------------------------------------------------------------------
 
   report(now: number): PoolReport {
-    const { work, untried, entriesMs } = this.#effects;
+    const { work, trial } = this.#effects;
+    const { untried, trialMs: entriesMs } = trial;
     const { otherHistory } = this.#options.localState;
     const { code } = this.#options;
     const state = {
@@ -361,9 +362,10 @@ export class Replica implements PoolAccess {
     const { program = null, obstacle = null } = this.#primaryTask;
     const problem = this.appWrites.problem ?? this.#primaryTask.problem;
     const unusable = this.serving || state.unfit !== null ? null : this.#effects.copy.obstacle;
+    const unfit = trial.isRetrying && state.unfit === state.schemaProblem ? retryingText(state.unfit) : state.unfit;
     const known = {
       ...state,
-      unfit: state.unfit ?? unusable ?? (this.serving ? null : obstacle),
+      unfit: unfit ?? unusable ?? (this.serving ? null : obstacle),
       ...(unusable !== null && { schemaProblem: unusable }),
       ...(problem !== null && { workerProblem: problem }),
       ...(this.appWrites.haveFailed && !this.serving && { failedWrites: true as const }),
@@ -572,7 +574,7 @@ export class Replica implements PoolAccess {
     const { state, effects } = step;
     this.#state = state;
     this.#receiptDraft = recordStep(this.#receiptDraft, before, step);
-    this.#replicaLog.logChange(before, state, this.#effects.untried !== null);
+    this.#replicaLog.logChange(before, state, this.#effects.trial.untried !== null);
     this.#onTransition(before, state);
     for (const effect of effects) this.#effects.perform(effect);
     if (isUnrecoverable(state) && !isUnrecoverable(before)) this.recordSyncFailure(syncFailureOf(state));

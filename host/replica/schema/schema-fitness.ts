@@ -108,6 +108,11 @@ export class SchemaFitness {
     return Math.max(this.#trialMs, this.#runsMs(this.#trial));
   }
 
+  /** Whether a failed trial is being repeated. Its error stands until the end, although the rows may be right now. */
+  get isRetrying(): boolean {
+    return (this.#trial ?? this.#waiting) !== null && (this.#judged?.reason ?? null) !== null;
+  }
+
   /** In steps, because each change makes the host report the pool anew. */
   #runsMs({ beganMs }: Trial): number {
     return Math.floor((this.#options.clock.monotonicMs() - beganMs) / STEP_MS) * STEP_MS;

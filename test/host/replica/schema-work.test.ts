@@ -130,8 +130,11 @@ test("a standby repeats its trial after the pause also if the pool has been idle
     await until(() => b.lsn === a.lsn);
     skippedMs += 600_000;
   };
+  expect(report(b).unfit).not.toContain("tries the entries again");
   await writeAndRest("y");
-  await until(() => report(b).unfit === null);
+  const said = new Set<string | null>();
+  await until(() => said.add(report(b).unfit).has(null));
+  expect([...said].at(-2)).toMatch(/UNIQUE constraint failed.*\. The host tries the entries again now$/);
   await writeAndRest("x");
   await until(() => report(b).unfit !== null);
   const failed = { entries: "single", reason: expect.stringContaining("UNIQUE constraint failed") };
