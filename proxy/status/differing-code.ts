@@ -62,7 +62,8 @@ function lastCode(pools: readonly (readonly [string, readonly HostCode[]])[]): r
   return sentences(found, (names, hosts) => `only the code that runs in ${hosts} suits ${names}, ${LOADS_OTHER}`);
 }
 
-const LOADS_OTHER = "but other code is on the disk there, and a restart or a crash would load it";
+const LOADS_OTHER =
+  "but other code is on the disk there, and a restart, a crash or the addition of a second pool would load it";
 const LOADS_NEW =
   "a worker that starts loads the new files beside the old application, and so does a pool whose thread has crashed";
 
