@@ -11,6 +11,8 @@ export const STILL_ROUTED =
   "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 const OR_SECRET = "If it is allowed, one machine may have an old secret: compare them with hotspare secret show";
+/** Healthy proxies seem silent or down, too, if the fault lies with the machine that asks. */
+const OF_ASKER = { follows: [[trouble.tlsSwitch, trouble.stranger, trouble.network]] };
 
 export const addressFindings = ({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] => [
   ...addresses.flatMap((address) => [
@@ -107,7 +109,7 @@ function stranded({ ip, on }: ClusterAddress, proxies: JudgedView["proxies"], ar
   if (text === null) return [];
   const down = proxies.filter(({ health }) => health === "down");
   const steps = down.map(({ id }) => step(`Start ${id}.`, "On its machine:", around.startCommand("proxy", id)));
-  const line = passingError(SUBJECT, text, "start that proxy, or repair the command of the address");
+  const line = passingError(SUBJECT, text, "start that proxy, or repair the command of the address", OF_ASKER);
   return [{ ...bad(sentence(text), "No other proxy can move the address.", ...steps), lines: [line] }];
 }
 
@@ -136,9 +138,7 @@ function unheldLine(address: ClusterAddress, proxies: JudgedView["proxies"]): Fi
   const silent = silentOn(address, proxies);
   if (silent.length > 0) {
     const text = `it is not known which proxy has ${ip}: none that answers, and there is no answer from ${silent.join(", ")}`;
-    // Healthy proxies are silent, too, if the fault lies with the machine that asks.
-    const follows = [[trouble.tlsSwitch, trouble.stranger, trouble.network]];
-    return passingError(SUBJECT, text, "run hotspare doctor on the machines of the silent proxies, too", { follows });
+    return passingError(SUBJECT, text, "run hotspare doctor on the machines of the silent proxies, too", OF_ASKER);
   }
   const mend =
     problems.length > 0
@@ -146,8 +146,8 @@ function unheldLine(address: ClusterAddress, proxies: JudgedView["proxies"]): Fi
       : able.length > 0
         ? "let a host serve a pool: no proxy takes an address while it has none"
         : `start a proxy${on === null ? "" : ", and its helper: systemctl start hotspare-addresses@<proxy>"}`;
-  if (on === null) return passingError(SUBJECT, `no proxy can move ${ip}: ${STILL_ROUTED}`, mend);
-  return passingError(SUBJECT, `no proxy has ${ip}, so clients do not reach the cluster there`, mend);
+  if (on === null) return passingError(SUBJECT, `no proxy can move ${ip}: ${STILL_ROUTED}`, mend, OF_ASKER);
+  return passingError(SUBJECT, `no proxy has ${ip}, so clients do not reach the cluster there`, mend, OF_ASKER);
 }
 
 /** Takes the command from the end of the advice. */

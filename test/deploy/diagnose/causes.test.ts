@@ -421,6 +421,35 @@ test("an address whose holder is silent only because of the certificate of this 
   ]);
 });
 
+test("proxies that are down only for a machine that is cut off are no reason to start them for an address", () => {
+  const unknown = { holder: null, problems: [], claimants: [], doubted: [], able: [], rivals: [] };
+  const addresses = [{ ip: "192.0.2.100/32", on: null, pool: null, ...unknown }];
+  const down = <Node>(nodes: readonly Node[]) => nodes.map((one) => ({ ...one, health: "down" }));
+  const cutOff = facts({
+    own: new Set([proxies[0]!.proxy.id]),
+    hosts: [primary, standby].map((one) => ({ ...one, ...silent, ...unreachable })),
+    proxies: proxies.map((one) => ({ ...one, ...unreachable })),
+    status: { ...status, addresses, hosts: down(status.hosts), proxies: down(status.proxies) },
+  });
+  const causes = diagnose(cutOff).flatMap(({ subject, cause }) => (subject === "addresses" ? [cause] : []));
+  expect(causes).toEqual([0, 1].map(() => expect.stringContaining("nothing outside this machine answers")));
+});
+
+test("a host that tries an entry which the primary has run with the same code has no new application", () => {
+  const textWith = (code: string): string | undefined => {
+    const untried = "it still tries schema entry big on a copy of its state";
+    const hosts = [
+      { ...primary, report: report({ host: primary.host.id }, { role: "primary", serving: true, code: "aa" }) },
+      { ...standby, report: report({ host: standby.host.id }, { untried, code }) },
+    ];
+    return diagnose(facts({ hosts })).find(({ text }) => text.includes(untried))?.text;
+  };
+  expect(["aa", "bb"].map(textWith)).toEqual([
+    expect.stringMatching(/^host-b is behind in pool main/),
+    expect.stringMatching(/^host-b has a new application/),
+  ]);
+});
+
 test("a worker that ends only because of the clock of its machine stands below that clock", () => {
   const rejected = "created 1798412130000 is outside the time window; the receiver's clock says 1798404930000";
   const workerProblem = `the worker jobs.mjs ends again and again: HotspareError: Invalid signature: ${rejected}`;
@@ -599,7 +628,7 @@ describe("beside nodes of 0.1.0, which do not start with a newer key", () => {
 
 test.each([
   ["restoring", /^wait: the host is starting/],
-  ["standby", /^find long statements/],
+  ["standby", /^find long statements.* the disk of that machine may hang/],
 ] as const)("the cure for a stalled thread fits a pool that is %s", (role, mend) => {
   const hosts = [primary, { ...standby, report: report({}, { role, tickAgeMs: 11_000 }) }];
   expect(diagnose(facts({ hosts })).find(({ text }) => text.includes("has not ticked"))?.mend).toMatch(mend);

@@ -46,14 +46,22 @@ export function poolFindings(facts: DoctorFacts): readonly FindingLine[] {
 
 /** One line for each host, because a hundred pools may share the application. */
 function runningTrials(facts: DoctorFacts): readonly FindingLine[] {
-  const trying = reportedPools(facts).filter(({ untried }) => untried?.startsWith(STILL_TRIES));
-  return [...Map.groupBy(trying, ({ host }) => host)].map(([host, [first, ...others]]) =>
-    warning(
-      SUBJECT,
-      `${host} has a new application for pool ${first?.pool}${others.length > 0 ? ` and ${others.length} more` : ""}: ${first?.untried}`,
-      "wait until that has ended, and keep a host with the old application running meanwhile",
-    ),
-  );
+  const reported = reportedPools(facts);
+  const trying = reported.filter(({ untried }) => untried?.startsWith(STILL_TRIES));
+  // After a restore from an older checkpoint a host lacks entries that the primary has run with the same code.
+  const isBehind = ({ pool, code }: (typeof trying)[number]): boolean =>
+    code !== undefined && reported.some((one) => one.pool === pool && one.serving && one.code === code);
+  return [...Map.groupBy(trying, ({ host }) => host)].map(([host, entries]) => {
+    const [first, ...others] = entries;
+    const what = `pool ${first?.pool}${others.length > 0 ? ` and ${others.length} more` : ""}: ${first?.untried}`;
+    return entries.every(isBehind)
+      ? warning(SUBJECT, `${host} is behind in ${what}`, "wait until it has that entry from the journal")
+      : warning(
+          SUBJECT,
+          `${host} has a new application for ${what}`,
+          "wait until that has ended, and keep a host with the old application running meanwhile",
+        );
+  });
 }
 
 const longEntries = (facts: DoctorFacts): readonly FindingLine[] =>
@@ -161,6 +169,9 @@ const FAILED =
   "hotspare jobs shows the last error of each name. Remove the cause, then run them with hotspare jobs --retry <name>, or delete them with --cancel-failed <name>";
 const PAUSED = "run hotspare jobs --resume <name> when they may begin again";
 
+/** A thread waits for each write to its copy of the state. */
+const OR_DISK = "If it names none, or several pools stand still at once, the disk of that machine may hang: see dmesg";
+
 function stalled(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host, report }) => {
     const ageMs = report.mainTickAgeMs;
@@ -169,7 +180,7 @@ function stalled(facts: DoctorFacts): readonly FindingLine[] {
       report.pools.length === 0 ||
       (report.opening ?? []).length > 0 ||
       report.pools.some(({ role }) => role === "offline" || role === "restoring");
-    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application. The log of ${host.id} names the route and line of a loop that lasts`;
+    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application. The log of ${host.id} names the route and line of a loop that lasts. ${OR_DISK}`;
     if (ageMs <= STALLED_MS) return report.pools.flatMap((entry) => poolStalled(host.id, entry, advice));
     const states = report.pools.map(({ pool }) => trouble.hung(host.id, pool));
     const text = `the main thread of ${host.id} has not ticked for ${Math.round(ageMs)} ms`;
