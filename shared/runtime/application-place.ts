@@ -72,13 +72,14 @@ export function isOfApplication(error: unknown): boolean {
   return OF_INPUT.test(code) || (!makersOf(error).some(isOwn) && !OF_HOST.test(code));
 }
 
-/** The frames of a listener of Node's streams, which makes an error if its stream closes too early. */
-const IN_STREAM_LISTENER = /^[^]*?\(node:internal\/(?:web)?streams\/[^]*?\.emit \(node:events:/;
+/** Node's streams make an error in their own listener if a stream closes too early. */
+const IN_STREAMS = /\(node:internal\/(?:web)?streams\//;
 
 /** The places of the code that has made the error. Hotspare passes on the events of a response, which does not count. */
 const makersOf = (error: object): readonly string[] => {
-  const [listener] = IN_STREAM_LISTENER.exec("stack" in error ? String(error.stack) : "") ?? [];
-  return listener !== undefined && placesOf({ stack: listener }).length === 0 ? [] : placesOf(error);
+  const stack = "stack" in error ? String(error.stack) : "";
+  const listener = stack.slice(0, stack.indexOf(".emit (node:events:") + 1);
+  return IN_STREAMS.test(listener) && placesOf({ stack: listener }).length === 0 ? [] : placesOf(error);
 };
 
 /** Returns whether Node.js has made the error by itself: for a command that failed, for bad content, or for a stream that closed. */
