@@ -25,7 +25,10 @@ const statusWith = (state: string, trouble: string | null = null): DoctorFacts["
 });
 
 const silent = { report: null, clock: null, refusal: { cause: "silent", reason: "timeout" }, unreached: "timeout" };
-const unreachable = { refusal: { cause: "silent", reason: "connect ENETUNREACH" }, unreached: "connect ENETUNREACH" };
+const unreachable = {
+  refusal: { cause: "silent", reason: "connect ENETUNREACH" },
+  unreached: "connect ENETUNREACH",
+} as const;
 const refusing = { refusal: { cause: "silent", reason: "connect ECONNREFUSED" }, unreached: "connect ECONNREFUSED" };
 const away: DoctorFacts["vault"] = {
   seen: false,
