@@ -153,8 +153,8 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
   [
     "this machine has no network",
     {
-      hosts: [primary, { ...standby, ...silent, ...unreachable } as never],
-      proxies: [proxies[0]!, { ...proxies[1]!, ...silent, ...unreachable } as never],
+      hosts: [primary, { ...standby, ...silent, ...unreachable }],
+      proxies: [proxies[0]!, { ...proxies[1]!, ...silent, ...unreachable }],
       members: [
         { id: "host-a" as NodeId, state: "votes", problem: null, freeBytes: null },
         { id: "host-b" as NodeId, state: "silent", problem: "connect ENETUNREACH", freeBytes: null },
