@@ -283,9 +283,12 @@ export class ThreadExecutor implements PoolExecutor {
     const looks = tick === this.#seen.tick ? this.#seen.looks + 1 : 0;
     this.#seen = { tick, looks };
     const hungMs = looks * LOOK_MS;
-    if (this.#hasBegun && looks === Math.ceil(this.#config.health.hangMs / LOOK_MS))
-      void logBusyThread(this.#worker.threadId, this.#options.log);
-    if (hungMs < this.#maxHangMs) return;
+    if (hungMs < this.#maxHangMs) {
+      // Node.js may crash if the inspector attaches to a thread that is being terminated, so only one that stays is asked.
+      if (this.#hasBegun && looks === Math.ceil(this.#config.health.hangMs / LOOK_MS))
+        void logBusyThread(this.#worker.threadId, this.#options.log);
+      return;
+    }
     this.#end = new HotspareError("HS_MAIN_STALLED", { host: this.#options.own.id, waitMs: hungMs });
     const pools = [...this.#pools];
     this.#options.log.error({ pools, hungMs }, "an executor thread hangs and is ended");
