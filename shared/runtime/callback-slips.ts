@@ -96,7 +96,7 @@ function failsOnlyRequest(error: NodeJS.ErrnoException, isApart: boolean): boole
   if (isUnheardEvent(error) || isMadeInHandler(error)) return true;
   if (isApart) return OF_PATH.test(code) || (!isOnPurpose && isOfApplication(error));
   if (OF_CONNECTING.test(syscall) || OF_BROKEN_CONNECTION.test(code)) return true;
-  // Nor would it unpack the same upload, or keep a client that leaves. Hotspare throws none of these in a callback.
+  // Another host would fail at the same command or upload. Hotspare throws no such error in a callback.
   if (isOfNodeAlone(error)) return true;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
   return OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
