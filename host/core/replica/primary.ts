@@ -19,7 +19,13 @@ import type {
   Primary,
   TakeoverAttempt,
 } from "./state.ts";
-import { beginPublication, stepPublication, type PublicationOutcome, type PublicationStep } from "./publish-record.ts";
+import {
+  beginPublication,
+  stepPublication,
+  type OpenStep,
+  type PublicationOutcome,
+  type PublicationStep,
+} from "./publish-record.ts";
 import { checkDeposition, concludeDeposition, endTerm } from "./deposition.ts";
 import { failedAgain } from "./failed-opening.ts";
 import { firstIdleCheck, onIdleListing, onIdleRead, startIdleCheck } from "./idle-check.ts";
@@ -99,7 +105,7 @@ export function stepPrimary(state: ReplicaState, primary: Primary, event: Replic
     case "put":
     case "synced":
       if (event.call !== primary.publicationCall || !primary.publication) return noChange(state);
-      return onPublication(state, primary, stepPublication(primary.publication, event, now));
+      return onPublication(state, primary, stepPublication(primary.publication, event, now), now);
     case "read":
       return onRead(state, primary, event, now);
     case "listed":
@@ -169,7 +175,7 @@ function publish(state: ReplicaState, primary: Primary, sealed: EncodedRecord): 
   assert(primary.publication === null && !primary.uncommitted, "at most one batch is in flight");
   const extension = nextHead(primary.head, sealed);
   assert(extension.ok, "the batch follows the head of this primary");
-  return onPublication(state, { ...primary, nextHead: extension.head }, beginPublication(sealed));
+  return continuePublication(state, { ...primary, nextHead: extension.head }, beginPublication(sealed));
 }
 
 function onRead(
@@ -181,14 +187,16 @@ function onRead(
   const [sealed] = event.range.records;
   if (event.call === primary.publicationCall && primary.publication) {
     const found = sealed ? ({ type: "record", sealed } as const) : (event.range.stop ?? ({ type: "absent" } as const));
-    return onPublication(state, primary, stepPublication(primary.publication, { type: "found", found }, now));
+    return onPublication(state, primary, stepPublication(primary.publication, { type: "found", found }, now), now);
   }
   if (event.call !== primary.idleCheck.call) return noChange(state);
   return onIdleRead(state, primary, event.range, now);
 }
 
-function onPublication(state: ReplicaState, primary: Primary, step: PublicationStep): ReplicaStep {
-  if (step.type === "done") return onOutcome(state, primary, step.outcome);
+const onPublication = (state: ReplicaState, primary: Primary, step: PublicationStep, now: number): ReplicaStep =>
+  step.type === "done" ? onOutcome(state, primary, step.outcome, now) : continuePublication(state, primary, step);
+
+function continuePublication(state: ReplicaState, primary: Primary, step: OpenStep): ReplicaStep {
   const { publication } = step;
   if (step.type === "wait") return noChange(withPrimary(state, { ...primary, publication }));
   const call = state.lastCallId + 1;
@@ -210,8 +218,12 @@ function publicationEffect(type: "put" | "read" | "sync", call: number, sealed: 
   }
 }
 
-function onOutcome(state: ReplicaState, primary: Primary, outcome: PublicationOutcome): ReplicaStep {
-  if (primary.stage === "resigning") return noChange(stepDownState(state, primary));
+function onOutcome(state: ReplicaState, primary: Primary, outcome: PublicationOutcome, now: number): ReplicaStep {
+  if (primary.stage === "resigning") {
+    // A published release proves that this host had the whole journal until now. Otherwise its lag would span its term.
+    const completeUntilMs = outcome.type === "published" ? now : state.completeUntilMs;
+    return noChange(stepDownState({ ...state, completeUntilMs }, primary));
+  }
   switch (outcome.type) {
     case "published":
       return onPublished(state, primary);
@@ -261,7 +273,7 @@ const settled = (primary: Primary): Primary => ({
 function onTick(state: ReplicaState, primary: Primary, now: number): ReplicaStep {
   const steady = markStable(state, primary, now);
   return primary.publication
-    ? onPublication(steady, primary, stepPublication(primary.publication, { type: "tick" }, now))
+    ? onPublication(steady, primary, stepPublication(primary.publication, { type: "tick" }, now), now)
     : startIdleCheck(steady, primary, now);
 }
 

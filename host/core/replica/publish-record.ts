@@ -61,16 +61,20 @@ export type PublicationOutcome =
   /** The slot holds something that no host can pass. */
   | { readonly type: "unpassable"; readonly reason: string };
 
-export type PublicationStep =
-  | { readonly type: "put" | "read" | "sync" | "wait"; readonly publication: Publication }
-  | { readonly type: "done"; readonly outcome: PublicationOutcome };
+/** What a publication without an outcome needs next. */
+export interface OpenStep {
+  readonly type: "put" | "read" | "sync" | "wait";
+  readonly publication: Publication;
+}
+
+export type PublicationStep = OpenStep | { readonly type: "done"; readonly outcome: PublicationOutcome };
 
 /** Reads that must find an invalid record before it counts as corruption. */
 export const MAX_INVALID_READS = 5;
 const FIRST_WAIT_MS = 10;
 const LONGEST_WAIT_MS = 1000;
 
-export function beginPublication(sealed: EncodedRecord): PublicationStep {
+export function beginPublication(sealed: EncodedRecord): OpenStep {
   return put({ sealed, stage: { type: "putting" }, doubtful: false, attempts: 0, invalidReads: 0, synced: null });
 }
 
@@ -148,7 +152,7 @@ const undurable = (error: HotspareError): PublicationStep => ({ type: "done", ou
 
 const unpassable = (reason: string): PublicationStep => ({ type: "done", outcome: { type: "unpassable", reason } });
 
-const put = (from: Publication): PublicationStep => ({
+const put = (from: Publication): OpenStep => ({
   type: "put",
   publication: { ...from, stage: { type: "putting" }, attempts: from.attempts + 1 },
 });

@@ -310,6 +310,21 @@ describe("a primary that resigns", () => {
     expect(script.phase).toBe("fenced");
   });
 
+  test("does not count its term as lag after its release was published", () => {
+    script.now += 3_600_000;
+    resign();
+    script.put("created");
+    expect(script.state.completeUntilMs).toBe(script.now);
+  });
+
+  test("keeps its old lag if the release was refused, because another host may have gone on", () => {
+    const before = script.state.completeUntilMs;
+    script.now += 3_600_000;
+    resign();
+    script.put("refused");
+    expect(script.state.completeUntilMs).toBe(before);
+  });
+
   test("throws when a batch is published after the release", () => {
     resign();
     expect(() => publish()).toThrow("follows the release");
