@@ -1,10 +1,13 @@
-/** Finds takeovers whose schema entries take longer than requests or old proxies wait. Pure. */
+/** Finds takeovers whose schema entries may take longer than requests or old proxies wait. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { poolEntryAt, type ClusterSnapshot } from "../cluster/cluster-client.ts";
+
+/** A trial writes nothing into the vault. On members, an entry with a forecast of 22 s has taken 37 s. */
+const MARGIN = 2;
 
 /** Returns a sentence for people; `null`: requests would wait long enough. @param entry what that host reports of a pool */
 export function lateEntries(
@@ -13,8 +16,9 @@ export function lateEntries(
   entry: Pick<PoolReport, "pool" | "entriesMs"> | null,
 ): string | null {
   const waitMs = pools.find(({ id }) => id === entry?.pool)?.park.waitMs;
-  if (entry?.entriesMs === undefined || waitMs === undefined || entry.entriesMs <= waitMs) return null;
-  return `${host} needs about ${spanText(entry.entriesMs)} for new schema entries when it takes pool ${entry.pool} over, and requests fail after park.wait (${spanText(waitMs)})`;
+  if (entry?.entriesMs === undefined || waitMs === undefined || entry.entriesMs * MARGIN <= waitMs) return null;
+  const longer = entry.entriesMs > waitMs ? "and" : "but they can take twice as long, and";
+  return `${host} needs about ${spanText(entry.entriesMs)} for new schema entries when it takes pool ${entry.pool} over, ${longer} requests fail after park.wait (${spanText(waitMs)})`;
 }
 
 /** The same for a handover. Without `to` the primary prefers a host without long entries, so all standbys must have them. */

@@ -58,6 +58,14 @@ test("switchover --dry-run says that requests fail if the entries take longer th
   expect((await switchover("--dry-run")).out).toMatch(/host-b needs about 3 min .* requests fail after park.wait/);
 });
 
+test.each([
+  [15_000, false],
+  [22_000, true],
+])("switchover --dry-run warns if twice the forecast exceeds park.wait: %i ms", async (entriesMs, warns) => {
+  nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], entriesMs });
+  expect((await switchover("--dry-run")).out.includes("twice as long, and requests fail after park.wait")).toBe(warns);
+});
+
 test("switchover warns of that before it moves the pool to a host that was named", async () => {
   nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], entriesMs: 180_000 });
   expect((await switchover("--to", "host-b")).err).toContain("requests fail after park.wait");
