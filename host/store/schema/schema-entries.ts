@@ -86,7 +86,10 @@ function refuseOlder(known: readonly KnownEntry[], entries: readonly SchemaEntry
 
 function refuseChange(id: string, hash: string, position: number, entries: readonly SchemaEntry[]): void {
   const found = entries.find((entry) => entry.id === id);
-  if (!found) throw new HotspareError("HS_SCHEMA_UNKNOWN", { id, solution: solutionOf(id, position, entries) });
+  if (!found) {
+    const solution = renaming(id, hash, entries[position]) ?? solutionOf(id, position, entries);
+    throw new HotspareError("HS_SCHEMA_UNKNOWN", { id, solution });
+  }
   if (entries[position] !== found) {
     throw refused(id, `it ran as number ${position + 1}; new entries go to the end, old ones keep their order`);
   }
@@ -97,12 +100,19 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
   }
 }
 
+/** The same text at the same position means that somebody has changed only the id. */
+const renaming = (id: string, hash: string, entry: SchemaEntry | undefined): string | null =>
+  entry !== undefined && sha256(entry.sql) === hash && !id.startsWith("spaces-")
+    ? `the entry ${entry.id} has the same text. An entry that has run keeps its id, so call it ${id} again`
+    : null;
+
 /** An application that does not know even the first entry is no older one. */
 function solutionOf(id: string, position: number, entries: readonly SchemaEntry[]): string {
   if (id.startsWith(IMPORT_MARK)) return "run the same import again. If you have, wait until this host has applied it";
   if (isOfServer(id))
     return "the pool belongs to a server: give it `run` and `data` again, or start `hotspare up` with --run and --data";
-  if (position > 0) return "run the application's newest version on this host, or restore the entry if it was removed";
+  if (position > 0)
+    return "run the application's newest version on this host. If the entry was removed, put it back, and undo its work in a new entry";
   const own =
     "give this one a pool of its own, such as pools: [{ id: mine, app: ./app.ts }], or a standalone host another --data folder";
   if (id.startsWith("spaces-")) return `the pool belongs to spaces, the default application; ${own}`;

@@ -86,6 +86,14 @@ describe("the schema's entries", () => {
     });
   });
 
+  it.each([0, 1])("are refused when entry %i has got another id, with both ids", (position) => {
+    using replicas = new Replicas([A, B]);
+    const entries = [A, B].map((old, at) => (at === position ? { ...old, id: "nicer" } : old));
+    expect(thrownBy(() => replicas.primary.pendingSchema(entries)).message).toContain(
+      `the entry nicer has the same text. An entry that has run keeps its id, so call it ${"ab"[position]} again`,
+    );
+  });
+
   it("are refused when the application knows none of them, because it is another application", () => {
     using replicas = new Replicas([entry("spaces-1", A.sql)]);
     expect(thrownBy(() => replicas.primary.pendingSchema([A])).message).toMatch(
