@@ -1,8 +1,8 @@
 /** Checks what an application passes to `pool.files`. Node.js runs it without a check of its types. */
 import { isThenable } from "../store/scoped-db.ts";
 import { Readable } from "node:stream";
-import { HotspareError } from "../../shared/errors.ts";
-import { traceCall } from "../../shared/runtime/application-place.ts";
+import { HotspareError, isHotspareError } from "../../shared/errors.ts";
+import { noteHandedOver, traceCall } from "../../shared/runtime/application-place.ts";
 import type { Files } from "./files.ts";
 import type { Uploads } from "./uploads.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
@@ -66,9 +66,19 @@ export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFil
     // Fastify sends a stream, and would make `{}` of a generator.
     read: checked("read", (...[file, range]: Parameters<Files["read"]>) => {
       checkRead(file, range);
-      return Readable.from(files.read(file, range), { objectMode: false });
+      return Readable.from(handingOver(files.read(file, range)), { objectMode: false });
     }),
   };
+}
+
+/** A file that is deleted or damaged is so at each host. It must not end them if `pipe` passes the error to nobody. */
+async function* handingOver(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  try {
+    yield* pieces;
+  } catch (error) {
+    if (isHotspareError(error) && error.code !== "HS_INTERNAL") noteHandedOver(error);
+    throw error;
+  }
 }
 
 /** Bytes, a text and a stream that was read before would all be stored as an empty file. */

@@ -40,6 +40,12 @@ export function unseen<Rest extends readonly unknown[], Result>(call: (...rest: 
   };
 }
 
+/** Returns whether the application has made the error itself or with `assert`, and not by a call that failed. */
+export function isMadeOnPurpose(error: NodeJS.ErrnoException): boolean {
+  const first = /^\s+at .*$/m.exec(error.stack ?? "")?.[0];
+  return placeInApplication(error.code === "ERR_ASSERTION" ? error : { stack: first }) !== null;
+}
+
 /** Names the package whose code has thrown, such as a plugin; `null`: none has. */
 export function libraryOf(error: unknown): string | null {
   const [place = ""] = placesOf(error);
@@ -65,11 +71,18 @@ function placeOfMisuse(error: object): string | null {
   return isMisuse ? foreignPlace(error) : null;
 }
 
+const handedOver = new WeakSet<Error>();
+
+/** Notes that a stream which the application has asked for ends with this error. From then on the application must handle it. */
+export const noteHandedOver = (error: Error): void => void handedOver.add(error);
+
+export const isHandedOver = (error: Error): boolean => handedOver.has(error);
+
 /** Errors of `fetch`, of streams and of libraries name no file of the application. */
 export function isOfApplication(error: unknown): boolean {
   if (!(error instanceof Error) || (placeInApplication(error) ?? placeOfMisuse(error)) !== null) return true;
   const code = String((error as NodeJS.ErrnoException).code);
-  return OF_INPUT.test(code) || (!makersOf(error).some(isOwn) && !OF_HOST.test(code));
+  return isHandedOver(error) || OF_INPUT.test(code) || (!makersOf(error).some(isOwn) && !OF_HOST.test(code));
 }
 
 /** Node's streams make an error in their own listener if a stream closes too early. */

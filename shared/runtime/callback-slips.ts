@@ -4,7 +4,9 @@
  */
 import type { EventEmitter } from "node:events";
 import {
+  isHandedOver,
   isMadeInHandler,
+  isMadeOnPurpose,
   isOfApplication,
   isOfNodeAlone,
   isOfOthersAlone,
@@ -92,8 +94,8 @@ function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolea
 
 function failsOnlyRequest(error: NodeJS.ErrnoException, isApart: boolean): boolean {
   const { stack = "", code = "", syscall = "" } = error;
-  const isOnPurpose = stack.includes("node:internal/timers") && placeInApplication(error) !== null;
-  if (isUnheardEvent(error) || isMadeInHandler(error)) return true;
+  const isOnPurpose = stack.includes("node:internal/timers") && isMadeOnPurpose(error);
+  if (isHandedOver(error) || isUnheardEvent(error) || isMadeInHandler(error)) return true;
   if (isApart) return OF_PATH.test(code) || (!isOnPurpose && isOfApplication(error));
   if (OF_CONNECTING.test(syscall) || OF_BROKEN_CONNECTION.test(code)) return true;
   // Another host would fail at the same command or upload. Hotspare throws no such error in a callback.

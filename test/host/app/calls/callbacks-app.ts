@@ -1,12 +1,12 @@
 /** An application whose libraries call back. Each client can make these callbacks fail, at one host after the other. */
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { createDecipheriv } from "node:crypto";
 import { once } from "node:events";
 import { get } from "node:https";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { finished, pipeline, Readable, Transform, Writable, promises as streams } from "node:stream";
 import { Worker } from "node:worker_threads";
-import { createBrotliDecompress } from "node:zlib";
+import { createBrotliDecompress, createGzip } from "node:zlib";
 import { createTransport } from "nodemailer";
 import { Server } from "socket.io";
 import { fileTables, type App } from "../../../../host/api/public.ts";
@@ -64,6 +64,23 @@ export default (async (app, { pool }) => {
   app.post("/deleted-file", (_, reply) => {
     void streams.pipeline(pool.files.read({ sha256: "0".repeat(64), bytes: 1 }), reply.raw);
   });
+  app.post("/command-in-timer", () => void setTimeout(() => execFileSync("false"), 1));
+  app.post("/decoding-in-timer", () => void setTimeout(() => atob("%"), 1));
+
+  const place = { folder: "notes", path: "a" };
+  const stored = async (): Promise<Readable> => {
+    const entry = await pool.read("local", (db) => pool.files.find(db, place));
+    return pool.files.read(entry!) as Readable;
+  };
+  app.post("/file", async (request) => {
+    const content = await pool.files.store("a note");
+    await pool.write(request, (db, commit) => pool.files.put(db, commit, { ...place, type: "text/plain" }, content));
+    return content.sha256;
+  });
+  app.post("/file/unawaited", async (_, reply) => (streams.pipeline(await stored(), reply.raw), reply));
+  app.post("/file/callback", async (_, reply) => (pipeline(await stored(), reply.raw, rethrow), reply));
+  app.post("/file/piped", async (_, reply) => ((await stored()).pipe(createGzip()).pipe(reply.raw), reply));
+  app.post("/file/sent", async (_, reply) => reply.send((await stored()).pipe(createGzip())));
 
   app.get("/download/unawaited", (_, reply) => void streams.pipeline(begun(), reply.raw));
   app.get("/download/callback", (_, reply) => void pipeline(begun(), reply.raw, rethrow));

@@ -1,4 +1,5 @@
 /** A proxy sends a request again whose host has ended, so one bad upload would end two hosts. */
+import { globSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { io } from "socket.io-client";
@@ -24,6 +25,8 @@ it.each([
   ["/no-cipher", "final block"],
   ["/hook-tick", "bad token"],
   ["/no-thread", "absent.js"],
+  ["/command-in-timer", "Command failed"],
+  ["/decoding-in-timer", "Invalid character"],
 ])("a failure in a callback of %s fails only its request", async (path, message) => {
   const init = { method: "POST", headers: { "content-type": "text/csv" }, body: "a,b\n1,2,3\n" };
   expect(await fetch(`${careless.address}${path}`, init)).toHaveProperty("status", 500);
@@ -55,6 +58,21 @@ it("a pipeline without await of a file that was deleted ends no host", async () 
   await until(() => failures().length > 0 || careless.host.exitCode !== null);
   expect(await post("/first")).toBe("200");
 });
+
+it.each(["unawaited", "callback", "piped", "sent"])(
+  "a damaged file fails only its download, although nobody handles the error of its stream: %s",
+  async (form) => {
+    const sha256 = await (await fetch(`${careless.address}/file`, { method: "POST" })).text();
+    for (const object of globSync(`${careless.data}/**/${sha256}-*`)) {
+      rmSync(object);
+      writeFileSync(object, "a nose");
+    }
+    expect(await post(`/file/${form}`).catch(() => "broken")).toMatch(/^(?:500|broken)$/);
+    await until(() => failures().length > 0 || careless.host.exitCode !== null);
+    expect(failures()[0]).toContain("is damaged");
+    expect(await post("/first")).toBe("200");
+  },
+);
 
 it.each(["unawaited", "callback", "web", "finished", "finished-callback"])(
   "a client that cancels its download ends no host, although nobody handles that: %s",

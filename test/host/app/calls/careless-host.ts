@@ -27,7 +27,7 @@ export class CarelessHost {
   readonly errors: string[] = [];
   host!: ChildProcess;
   address = "";
-  readonly #data = temporaryFolder();
+  readonly data = temporaryFolder();
   readonly #app: string;
 
   constructor(app = APP) {
@@ -44,7 +44,7 @@ export class CarelessHost {
     const { logged, errors } = this;
     // The last host has the lock of the folder until it has ended.
     if (this.address !== "" && this.host.exitCode === null) await once(this.host, "exit");
-    const args = [MAIN, "host", "--standalone", "--app", this.#app, "--data", this.#data, "--listen", "127.0.0.1:0"];
+    const args = [MAIN, "host", "--standalone", "--app", this.#app, "--data", this.data, "--listen", "127.0.0.1:0"];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "pipe"] });
     this.host = child;
     createInterface({ input: child.stdout }).on("line", (line) => logged.push(JSON.parse(line) as Line));
