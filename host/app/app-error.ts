@@ -32,7 +32,9 @@ export function sendErrorResponse(
   isLogged = false,
 ): void {
   const problem = problemFor(error, request);
-  unjudged.delete(request);
+  // If the application's error handler fails, the error that it was to handle would be lost.
+  const first = unjudged.get(request);
+  if (unjudged.delete(request) && first !== error && problem.status >= 500) logIfMistake(first, request, 500);
   if (!isLogged) logIfMistake(error, request, problem.status);
   // Such as `retry-after` of a 429.
   if (statusOf(error) !== null) void reply.headers(fieldsOf(error));

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Readable } from "node:stream";
-import Fastify from "fastify";
+import Fastify, { type FastifyError } from "fastify";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { AppServer } from "../../../host/app/app-server.ts";
@@ -358,6 +358,21 @@ it("the host's log names a bug for which the application answers with 400, but n
   });
   for (const url of ["/bug", "/refusal"]) await own.fastify.inject(url);
   expect(lines).toMatchObject([{ path: "/bug" }]);
+});
+
+it("the host's log names both errors if the application's error handler has a bug, and none that it replaces on purpose", async () => {
+  const own = await serving(async (app) => {
+    app.setErrorHandler((error: FastifyError, { url }, reply) => {
+      if (url === "/replaced") throw Object.assign(new Error("exists"), { statusCode: 409 });
+      return reply.code(error.statusCode!).send("no");
+    });
+    app.get("/*", () => Promise.reject(new Error("sold out")));
+  });
+  for (const url of ["/replaced", "/bug"]) await own.fastify.inject(url);
+  expect(lines).toMatchObject([
+    { path: "/bug", err: { message: "sold out" } },
+    { path: "/bug", err: { code: "FST_ERR_BAD_STATUS_CODE" } },
+  ]);
 });
 
 it("the host's log names a check without `await` in a hook of another file, once", async () => {
