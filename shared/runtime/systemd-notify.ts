@@ -35,6 +35,7 @@ export class SystemdNotifier {
   #earlyTimer: Cancel = () => undefined;
   #sending: Promise<void> = Promise.resolve();
   #isSending = false;
+  #isStopping = false;
   #failed = false;
 
   constructor(options: SystemdNotifierOptions) {
@@ -67,11 +68,15 @@ export class SystemdNotifier {
     return this.#sending;
   }
 
-  /** Resolves when the message was sent or has failed. */
+  /**
+   * Resolves when the message was sent or has failed. The node goes on feeding the watchdog: a message that reaches systemd
+   * just after the stop has begun starts the watchdog again, which would then kill the node in the middle of a long stop.
+   */
   stopping(): Promise<void> {
     if (!this.#isEnabled) return Promise.resolve();
-    void this.silence();
-    this.#send("STOPPING=1", "STATUS=stopping");
+    this.#earlyTimer();
+    this.#isStopping = true;
+    this.#send("STOPPING=1", this.#status);
     return this.#sending;
   }
 
@@ -80,6 +85,7 @@ export class SystemdNotifier {
   }
 
   get #status(): string {
+    if (this.#isStopping) return "STATUS=stopping";
     return `STATUS=${this.#options.status().replaceAll(/\s+/g, " ")}`;
   }
 

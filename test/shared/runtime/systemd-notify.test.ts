@@ -61,6 +61,16 @@ test("a service manager that accepts no message delays no stop, and later gets t
   expect(warnings).toHaveLength(1);
 });
 
+test("a node that stops goes on feeding the watchdog, which a late message may have started again", async () => {
+  const clock = new HandClock();
+  const manager = managerWith("", [], clock);
+  manager.ready();
+  await manager.stopping();
+  await clock.pass(2000);
+  await manager.silence();
+  expect(words().at(-1)).toMatch(/ WATCHDOG=1 STATUS=stopping$/);
+});
+
 test("a node that has just started tells a new state before the next watchdog message", async () => {
   const clock = new HandClock();
   let state = "main: waiting";
