@@ -13,6 +13,7 @@ interface Found {
   readonly level: string;
   readonly subject: string;
   readonly text: string;
+  readonly mend: string | null;
 }
 
 let nodes: Nodes;
@@ -51,6 +52,30 @@ test("the doctor finds nothing wrong with a healthy cluster", async () => {
     everyMs: 500,
   });
   expect(last).toEqual({ code: 0, errors: [] });
+});
+
+test("a proxy that stops and still has a request gets the cure to wait, before any firewall is blamed", async () => {
+  const upload = connect(nodes.proxies.get("proxy-2")?.listen ?? 0, "127.0.0.1").on("error", () => undefined);
+  const fields = "Host: a\r\nContent-Type: application/json\r\nContent-Length: 2\r\nExpect: 100-continue";
+  upload.write(`PUT /spaces/slow HTTP/1.1\r\n${fields}\r\n\r\n`);
+  await once(upload, "data");
+  const ended = nodes.signal("proxy-2", "SIGTERM");
+  const listener = `http://127.0.0.1:${nodes.proxies.get("proxy-2")?.listen}/`;
+  await until(
+    () =>
+      fetch(listener, { headers: { connection: "close" } }).then(
+        () => false,
+        () => true,
+      ),
+    { everyMs: 20 },
+  );
+  expect((await doctor()).errors).toMatchObject([
+    { mend: expect.stringMatching(/^if somebody stops proxy-2, .* wait/) },
+  ]);
+  upload.destroy();
+  await ended;
+  nodes.start("proxy-2");
+  await until(async () => (await doctor()).code === 0, { everyMs: 500 });
 });
 
 test("a host that stops and still has a request is called so, and neither the vault nor a firewall is blamed", async () => {

@@ -324,13 +324,21 @@ function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorF
   // A firewall may refuse connections, too, but not those to the admin address from its own machine.
   if (refusal?.cause === "silent" && THERE.test(refusal.reason) && THERE.test(admin ?? ""))
     return [...refused, strangerAt(id, advertise)];
+  const isClosed = refusal === null && unreached === "refused";
   return [
     ...refused,
-    ...(unreached === null ? [] : [blocked(id, advertise, unreached)]),
+    ...(unreached === null ? [] : [isClosed ? closed(id, advertise) : blocked(id, advertise, unreached)]),
     ...(admin === null
       ? []
       : [passingError(SUBJECT, `${id} does not answer as it should at its admin address: ${admin}`, STRANGER)]),
   ];
+}
+
+/** A proxy that stops closes the port of its clients first, and still talks to other nodes. */
+function closed(id: string, advertise: Address): FindingLine {
+  const line = blocked(id, advertise, "refused");
+  const stops = `if somebody stops ${id}, it finishes its last requests: wait until it has ended, at most for takeover.finish`;
+  return { ...line, mend: `${stops}. If not: ${line.mend}` };
 }
 
 /** The proxy does not run, and yet somebody accepts connections where its clients come. */
