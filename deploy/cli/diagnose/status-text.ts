@@ -135,7 +135,7 @@ function hostTable(status: ClusterStatus, { colours, own }: StatusLook): string 
   const rows = hosts.map((host) => [
     nodeName(host.id, own),
     healthText(host.health, colours),
-    host.health === "up" ? roleText(host, pools) : null,
+    host.health === "up" ? roleText(host, pools, configRemark(host, status).length > 0) : null,
     host.release ?? host.version,
     clockText(host),
     safeText([...configRemark(host, status), ...nodeRemarks(host)].join("; ")),

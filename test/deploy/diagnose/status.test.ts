@@ -691,6 +691,13 @@ describe("status", () => {
     expect(out).toMatch(/^host-1 +up +standby; 2 of 3 pools not open yet /m);
   });
 
+  test("does not promise that a host with another configuration will open a pool", async () => {
+    const { hosts } = view() as { readonly hosts: readonly object[] };
+    const lacking = [{ ...hosts[0], role: "standby", roles: { other: "standby" } }];
+    const { out } = await status(configOf([await proxy({}, { hosts: lacking })], [1]));
+    expect(out).toMatch(/ 1 of 1 pools not open, or not in its configuration .* another configuration/);
+  });
+
   test("does not take an address that moves between two answers for one with two holders", async () => {
     const heldBy = (self: string, holder: string): object =>
       view({}, { self, addresses: [{ ip: "10.0.0.9/24", on: "eth0", pool: null, holder, problem: null }] });
