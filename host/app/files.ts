@@ -55,7 +55,7 @@ export interface Files {
    * On an error nothing stays. @throws {HotspareError} HS_FILE_TOO_LARGE, HS_VAULT_FULL, HS_VAULT_IO; or the error of
    * `source`
    */
-  store(source: AsyncIterable<Uint8Array>, options?: StoreOptions): Promise<StoredContent>;
+  store(source: AsyncIterable<Uint8Array> | Uint8Array | string, options?: StoreOptions): Promise<StoredContent>;
 
   /**
    * Creates or replaces the entry at `place`. Call it inside `pool.write`. @throws {HotspareError} HS_FILE_EXPIRED if

@@ -82,9 +82,9 @@ async function* handingOver(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Ui
 }
 
 /** Bytes, a text and a stream that was read before would all be stored as an empty file. */
-function streamOf(source: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+function streamOf(source: AsyncIterable<Uint8Array> | Uint8Array | string): AsyncIterable<Uint8Array> {
+  if (typeof source === "string" || source instanceof Uint8Array) return Readable.from([Buffer.from(source)]);
   const given: unknown = source;
-  if (typeof given === "string" || given instanceof Uint8Array) return Readable.from([Buffer.from(given)]);
   if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
     throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
   if (given instanceof Readable && given.readableDidRead && (given.readableEnded || given.listenerCount("data") > 0))

@@ -73,7 +73,7 @@ export default (async (app, { pool }) => {
     return pool.files.read(entry!) as Readable;
   };
   app.post("/file", async (request) => {
-    const content = await pool.files.store(Readable.from([Buffer.from("a note")]));
+    const content = await pool.files.store("a note");
     await pool.write(request, (db, commit) => pool.files.put(db, commit, { ...place, type: "text/plain" }, content));
     return content.sha256;
   });

@@ -373,7 +373,7 @@ export default (async (app, options) => {
   app.get("/number", (request) => pool.read(request, (db) => pool.files.find(db, { folder: "f", path: 1 as never })));
   app.post("/number-name", (request) => pool.write(request, 7 as never, (db) => db.prepare(INSERT).run("seven")));
   app.post("/listed", async (request) => {
-    const content = await pool.files.store(Buffer.from("x") as never);
+    const content = await pool.files.store(Buffer.from("x"));
     const place = { folder: "listed", path: "a", type: "text/plain" };
     await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
     return await pool.read(request, (db) => pool.files.list(db, "listed", { after: null } as never));
