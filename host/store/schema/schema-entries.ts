@@ -110,7 +110,7 @@ const renaming = (id: string, hash: string, entry: SchemaEntry | undefined): str
 function solutionOf(id: string, position: number, entries: readonly SchemaEntry[]): string {
   if (id.startsWith(IMPORT_MARK)) return "run the same import again. If you have, wait until this host has applied it";
   if (isOfServer(id))
-    return "the pool belongs to a server: give it `run` and `data` again, or start `hotspare up` with --run and --data";
+    return "the pool belongs to a server: give the application a pool with another id. To keep the server, give this pool `run` and `data` again, or start `hotspare up` with --run and --data";
   if (position > 0)
     return "run the application's newest version on this host. If the entry was removed, put it back, and undo its work in a new entry";
   const own =

@@ -115,7 +115,7 @@ describe("the schema's entries", () => {
 
   it("are refused to an application in the place of a server, with the options that start the server", () => {
     using replicas = new Replicas([entry("hotspare-program-1", "create table p (id integer primary key)")]);
-    expect(() => replicas.primary.pendingSchema([A])).toThrow(/belongs to a server: .* --run and --data$/);
+    expect(() => replicas.primary.pendingSchema([A])).toThrow(/belongs to a server: .* another id.* --run and --data$/);
   });
 
   it.each([
