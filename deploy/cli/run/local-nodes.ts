@@ -106,6 +106,11 @@ export class LocalNodes {
     return [...this.#hosts, ...this.#proxies];
   }
 
+  /** Why the hosts cannot load the application; `null`: none has said so. */
+  get loadError(): string | null {
+    return this.#shown.loadError;
+  }
+
   find(id: string): LocalNode | null {
     return this.all.find((node) => node.id === id) ?? null;
   }

@@ -23,7 +23,7 @@ import type { LogSummary } from "../events/summary.ts";
 import { watchNpmParent } from "./npm-parent.ts";
 import { prepareFolder, type FolderOptions, type PreparedFolder } from "./prepare-folder.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
-import { UpReport } from "./up-report.ts";
+import { UpReport, withShortPaths } from "./up-report.ts";
 import { deletedCluster, hasServerData, isDeleted } from "./damaged-folder.ts";
 import { findSuccessors, findUnanswered, haveStandbysNoCode } from "./watch/find-successors.ts";
 import { watchedFolders, watchFiles } from "./watch/watched-files.ts";
@@ -227,13 +227,18 @@ class LocalRun {
       const isAlone = this.#config.hosts.length === 1 || this.#clock.monotonicMs() - servedMs > STANDBY_MS;
       if (isServed && (isAlone || (haveStarted && pools.every(isKept)))) return pools;
       const isLate = !isServed && this.#clock.monotonicMs() - beganMs > PATIENCE_MS;
-      const late = `not served after ${PATIENCE_MS / 1000} s. Run hotspare doctor, or check the logs in ${this.#logs}`;
-      const obstacle = forgottenText(pools) ?? (isLate ? late : null);
+      const obstacle = forgottenText(pools) ?? (isLate ? this.#lateText() : null);
       if (obstacle !== null && !told) this.#report.note(obstacle);
       told ||= obstacle !== null;
       await sleep(this.#clock, POLL_MS, signal).catch(() => undefined);
     }
     return [];
+  }
+
+  /** The doctor cannot ask a host that has ended, so it does not know why the application cannot be loaded. */
+  #lateText(): string {
+    const cause = this.#nodes.loadError ?? `Run hotspare doctor, or check the logs in ${this.#logs}`;
+    return `not served after ${PATIENCE_MS / 1000} s. ${withShortPaths(cause, process.cwd())}`;
   }
 
   #noteExport({ id, exported = null }: PoolStatus): void {

@@ -48,15 +48,24 @@ export class ShownNews {
   readonly #printed = new Set<string>();
   /** What failed starts of the present code have printed. Each host prints the same at each attempt. */
   #ofFailedStarts: ReadonlySet<string> = new Set();
+  /** What the present process of each host has printed. */
+  readonly #printedBy = new Map<string, Set<string>>();
+  /** What the last process of a host has printed that could not load the application. The next one prints the same. */
+  readonly #ofFailedLoad = new Map<string, ReadonlySet<string>>();
   #prints = { sinceMs: Number.NEGATIVE_INFINITY, count: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
+  /** Why the present code cannot be loaded; `null`: no host has said so. */
+  get loadError(): string | null {
+    return [...this.#loadErrors].at(-1) ?? null;
+  }
+
   /** Calls `show` at once, later if the trouble may pass and does not, or never. */
   tell(news: LogSummary, node: string, show: (text: string) => void): void {
-    if (news.follows !== undefined) this.#noteLoaded(node);
+    if ((news.follows ?? news.serves) !== undefined) this.#noteLoaded(node);
     if (news.start !== undefined) this.#noteStart(news.start);
     if (news.loadError !== undefined && !this.#isNewLoadError(news.loadError, node)) return;
     if (news.text.includes(WORKER_END) && !this.#isNewWorkerEnd(news.text)) return;
@@ -77,11 +86,14 @@ export class ShownNews {
     this.#workerEnds = { last: null, earlier: this.#workerEnds.last };
     this.#forgetPrints();
     this.#loadErrors.clear();
+    this.#ofFailedLoad.clear();
   }
 
   /** Call it when a node has ended. Returns `false` if an error that was shown before its start explains that. */
   isEndNews(node: string): boolean {
     const isNews = this.#unloaded.get(node) ?? true;
+    if (this.#unloaded.has(node)) this.#ofFailedLoad.set(node, this.#printedBy.get(node) ?? new Set());
+    this.#printedBy.delete(node);
     this.#unloaded.delete(node);
     return isNews;
   }
@@ -111,7 +123,9 @@ export class ShownNews {
     }
     this.#inJobStack.delete(node);
     if (this.#printed.size < MOST_PRINTS) this.#printed.add(line);
-    if (this.#ofFailedStarts.has(line)) return null;
+    const own = this.#printedBy.get(node) ?? new Set();
+    if (own.size < MOST_PRINTS) this.#printedBy.set(node, own.add(line));
+    if (this.#ofFailedStarts.has(line) || this.#ofFailedLoad.get(node)?.has(line)) return null;
     const nowMs = this.#clock.monotonicMs();
     if (nowMs - this.#prints.sinceMs > SAME_MS) this.#prints = { sinceMs: nowMs, count: 0 };
     this.#prints.count += 1;
@@ -133,6 +147,7 @@ export class ShownNews {
   /** The code runs again, so the same error would be news. */
   #noteLoaded(node: string): void {
     this.#unloaded.delete(node);
+    this.#ofFailedLoad.delete(node);
     this.#loadErrors.clear();
   }
 

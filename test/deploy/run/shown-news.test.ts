@@ -182,3 +182,20 @@ it("up shows once what a server prints at each of its failed starts, until it ch
   tell({ level: 30, msg: "the program answers", pool: "main", ms: 1 }, "host-a");
   expect(fail("host-a")).toBe(first);
 });
+
+it("up keeps the error of an application in sight that prints a banner at each start that fails", () => {
+  const shown = new ShownNews(new HandClock());
+  const loadError = "Cannot load the application app.js: no store";
+  const failedStart = (): string | null => {
+    const banner = shown.printOf("host-a", "banner");
+    shown.tell({ kind: "trouble", text: loadError, loadError }, "host-a", () => undefined);
+    shown.isEndNews("host-a");
+    return banner;
+  };
+  expect([failedStart(), failedStart(), failedStart()]).toEqual(["host-a | banner", null, null]);
+  expect(shown.loadError).toBe(loadError);
+  // Another host may still run the former code.
+  expect(shown.printOf("host-b", "banner")).toBe("host-b | banner");
+  shown.tell({ kind: "serving", text: "host-a serves", serves: "main" }, "host-a", () => undefined);
+  expect([shown.printOf("host-a", "banner"), shown.loadError]).toEqual(["host-a | banner", null]);
+});
