@@ -154,19 +154,24 @@ export function logPipedObjects(source: Readable, request: FastifyRequest, { raw
   });
 }
 
-export function logFailure(request: FastifyRequest, err: unknown, thrown: unknown): void {
+export function logFailure(
+  request: FastifyRequest,
+  err: unknown,
+  thrown: unknown,
+  more: { readonly isAnswered?: true } = {},
+): void {
   const { log, method, originalUrl: path, headers } = request;
   const place = nearestPlace(thrown);
   // Without a line of its own the error may be of a hook, too.
   const where = place === null ? { place: placeOfRoute(request), isOfRoute: true } : { place };
-  log.error({ err, method, path, ...where, requestId: headers[REQUEST_HEADER] }, "a request failed");
+  log.error({ err, method, path, ...where, ...more, requestId: headers[REQUEST_HEADER] }, "a request failed");
 }
 
 /** Fastify reports the failure of an `onResponse` hook only in its log of all requests, which is off. */
 export class RequestLog extends LogController {
   override requestCompleted(error: Error | null | undefined, request: FastifyRequest, { raw }: FastifyReply): void {
     // An error of the connection arrives here, too, and the scope has logged it.
-    if (error && raw.writableFinished) logFailure(request, error, error);
+    if (error && raw.writableFinished) logFailure(request, error, error, { isAnswered: true });
   }
 }
 

@@ -40,7 +40,7 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
     trouble(`${requestOf(fields)}: two attempts ended without a response`),
   "a request failed": (fields) =>
     mistake(
-      `${requestOf(fields)} failed`,
+      `${requestOf(fields)} ${fields["isAnswered"] === true ? "was answered, and then an onResponse hook " : ""}failed`,
       fields,
       fields["isOfRoute"] === true && fields["place"] ? " or in a hook of that route" : "",
     ),

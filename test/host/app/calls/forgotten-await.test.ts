@@ -706,6 +706,10 @@ it("a hook sees one answer of a handler that does not return its reply", async (
 it("a hook that fails after the response is named with its line", async () => {
   expect(await post("/after-response")).toBe("200");
   await until(() => logged.some(({ place }) => place?.includes(placeOf("/after-response", "JSON.parse"))));
+  const lines = logged.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text);
+  expect(lines).toContainEqual(
+    expect.stringContaining("POST /after-response was answered, and then an onResponse hook failed"),
+  );
 });
 
 it.each([
