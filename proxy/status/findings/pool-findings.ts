@@ -261,7 +261,8 @@ function unservedLine(pool: PoolStatus, hosts: readonly HostStatus[]): FindingLi
   }
   if (awaits !== null) return awaitingLine(pool, awaits, hosts);
   const causes = [...ofAllHosts, ...unwritablePrimary(pool), trouble.heirless(id)];
-  const advice = `run hotspare failover --pool ${id} --dry-run to see which host could serve it; see docs/monitoring.md, No primary`;
+  const first = pool.epoch === 0 ? "if the hosts or the vault are new, ask again in some seconds. Otherwise " : "";
+  const advice = `${first}run hotspare failover --pool ${id} --dry-run to see which host could serve it; see docs/monitoring.md, No primary`;
   return passingError(SUBJECT, text, advice, { follows: [[...causes, trouble.maintenance]] });
 }
 

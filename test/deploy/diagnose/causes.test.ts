@@ -490,6 +490,15 @@ test.each(["the pool belongs to a server", "the pool belongs to spaces", "this h
   },
 );
 
+test.each([
+  [0, /^if the hosts or the vault are new, ask again/],
+  [3, /^run hotspare failover/],
+])("the doctor advises patience only for a pool that no host has served yet: epoch %i", (epoch, cure) => {
+  const pools = [{ ...status.pools[0]!, state: "waiting", primary: null, epoch }];
+  const findings = diagnose(facts({ status: { ...status, pools } }));
+  expect(findings.find(({ text }) => text.includes("main is not served"))?.mend).toMatch(cure);
+});
+
 test("the cure for an old application names an edited entry first, if that keeps the newer one from serving", () => {
   const { config } = facts();
   const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];
