@@ -35,7 +35,7 @@ test("a job whose query never ends is named, and set aside after three hosts hav
     await nodes.signal(hung, "SIGKILL");
     nodes.start(hung);
   }
-  await until(() => /"job":"report".*It is set aside/.test(nodes.log(primary)));
+  await until(() => /"job":"report".*names a line that kept it busy.*It is set aside/.test(nodes.log(primary)));
   expect(await nodes.command("jobs")).toContain("its host hung while it ran");
   expect(await nodes.served()).toBe(primary);
 });

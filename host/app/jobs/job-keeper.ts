@@ -34,6 +34,9 @@ export interface JobKeeperOptions {
 }
 
 export const JOB_HUNG = "a job ran while the last primary hung";
+/** The new primary only knows that the last one hung. That host logs the line if code of the application kept it busy. */
+const HANG_CAUSES =
+  "if that host names a line that kept it busy, the job is not the cause. Otherwise one of its SQL statements may take too long";
 /** So many jobs are named after one takeover. */
 const MAX_NAMED = 5;
 
@@ -146,7 +149,7 @@ export class JobKeeper {
   #name(suspects: readonly Row[]): void {
     for (const { id, name, state } of suspects.slice(0, MAX_NAMED)) {
       const next = state === "failed" ? "It is set aside" : "It runs again";
-      const reason = `one of its SQL statements may take too long. ${next}`;
+      const reason = `${HANG_CAUSES}. ${next}`;
       this.#options.hangs?.log.error({ job: name, id, reason }, JOB_HUNG);
     }
   }

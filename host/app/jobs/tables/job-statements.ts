@@ -310,7 +310,8 @@ export const freeAtStart = (name: WorkerName, isShared: boolean, lastEnd: LastEn
   workerText(name),
 ];
 
-const HUNG = "its host hung while it ran, perhaps in one of its SQL statements";
+const HUNG =
+  "its host hung while it ran: in other code of the application, which the log of that host then names, or in one of its SQL statements";
 
 /**
  * Suspects the jobs of a primary that was replaced because it hung, like those of a process that has ended. Their statements run
