@@ -30,7 +30,9 @@ export function unconfiguredAdvice(
   if (isServer)
     return `it has the files of a server: get them with ${restore(pool, true)}, then ${away}; ${SERVE_BESIDE}`;
   const made =
-    writes === null ? "clients wrote to it" : `${writes} ${writes === 1 ? "write was" : "writes were"} made there`;
+    writes === null
+      ? "clients wrote to it"
+      : `${writes} ${writes === 1 ? "write was" : "writes were"} made there, by clients or by later schema entries`;
   // Without routes of its own it would have those of the pool that serves now, which no configuration may.
   const line = `- { id: ${pool}, ${app === null ? "" : `app: ${JSON.stringify(app)}, `}routes: [{ path: /${pool} }] }`;
   return `${made}: get the data with ${restore(pool)}, then ${away}; ${SERVE_BESIDE}. For example, if it ran ${app ?? "spaces"}, add the line \`${line}\` to every copy`;

@@ -281,7 +281,7 @@ describe("the doctor's first advice helps when", () => {
     let left: Found | undefined;
     await until(async () => /pool mian/.test((left = await unconfigured())?.text ?? ""), PATIENTLY);
     const words =
-      /^3 writes were made there: get the data with hotspare (restore .*)\.db, then move the folder (\S+) out/;
+      /^3 writes were made there, by clients or by later schema entries: get the data with hotspare (restore .*)\.db, then move the folder (\S+) out/;
     const [, command = "", folder = ""] = words.exec(left?.mend ?? "") ?? [];
     expect(left).toMatchObject({ level: "warning", mend: expect.stringMatching(words) });
     const file = join(nodes.folder, "mian.db");
