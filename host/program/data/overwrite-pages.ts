@@ -9,7 +9,7 @@
  */
 import { endianness } from "node:os";
 import type { DatabaseSync } from "node:sqlite";
-import type { LogPlace, WriteAheadLog } from "./write-ahead-log.ts";
+import { commitNoChange, type LogPlace, type WriteAheadLog } from "./write-ahead-log.ts";
 import { writeAll } from "../../../shared/vault/directory/write-all.ts";
 
 export interface NewPages {
@@ -36,7 +36,8 @@ export function overwritePages(
   log: WriteAheadLog,
   choose: (last: LogPlace) => NewPages | null,
 ): LogPlace | null {
-  restartLog(connection);
+  // A commit of SQLite itself begins the log anew if everything in it has been moved into the database.
+  commitNoChange(connection);
   connection.exec("begin immediate");
   let place: LogPlace | null = null;
   try {
@@ -48,12 +49,6 @@ export function overwritePages(
   }
   if (place !== null) rebuildIndex(connection);
   return place;
-}
-
-/** A commit of SQLite itself begins the log anew if everything in it has been moved into the database. */
-function restartLog(connection: DatabaseSync): void {
-  const version = Number(connection.prepare("pragma user_version").get()?.["user_version"]);
-  connection.exec(`pragma user_version = ${version}`);
 }
 
 function append(log: WriteAheadLog, last: LogPlace, { pageCount, pages }: NewPages): LogPlace | null {

@@ -360,9 +360,22 @@ function openConnection(path: string): DatabaseSync {
  */
 function begin(connection: DatabaseSync): void {
   connection.exec("commit");
-  const version = Number(connection.prepare("pragma user_version").get()?.["user_version"]);
-  connection.exec(`pragma user_version = ${version}`);
+  commitNoChange(connection);
   hold(connection);
+}
+
+/**
+ * Makes SQLite write one frame to the log. The version is read under the lock for writers: otherwise this commit would undo
+ * a migration that the program commits in between. @throws what SQLite says; see `isLocked`
+ */
+export function commitNoChange(connection: DatabaseSync): void {
+  connection.exec("begin immediate");
+  try {
+    const version = Number(connection.prepare("pragma user_version").get()?.["user_version"]);
+    connection.exec(`pragma user_version = ${version}; commit`);
+  } finally {
+    if (connection.isTransaction) connection.exec("rollback");
+  }
 }
 
 function hold(connection: DatabaseSync): void {

@@ -114,3 +114,45 @@ test("programs that write to a database while a host replaces its pages never se
   connection.close();
   expect(readFileSync(live).equals(readFileSync(wanted))).toBe(true);
 });
+
+/** Raises the version, and commits while the host waits for the lock. */
+const MIGRATION = `
+  const db = new (require("node:sqlite").DatabaseSync)(process.argv[1]);
+  db.exec("begin immediate; pragma user_version = 7");
+  console.log("locked");
+  setTimeout(() => db.exec("commit"), 130);`;
+
+async function besideMigration<T>(work: () => T): Promise<T> {
+  const program = spawn(process.execPath, ["-e", MIGRATION, live]);
+  programs.push(program);
+  await once(program.stdout, "data");
+  for (;;)
+    try {
+      return work();
+    } catch (error) {
+      if (!isLocked(error)) throw error;
+    }
+}
+
+test("a host that opens a database does not undo the version that the program raises meanwhile", async () => {
+  const log = await besideMigration(() => new WriteAheadLog(live));
+  const connection = new DatabaseSync(live);
+  expect(connection.prepare("pragma user_version").get()).toEqual({ user_version: 7 });
+  connection.close();
+  log.close();
+});
+
+test("a host that is about to replace pages sees the version that the program raises meanwhile", async () => {
+  const log = new WriteAheadLog(live);
+  const connection = new DatabaseSync(live, { timeout: 5000 });
+  let seen: unknown;
+  await besideMigration(() =>
+    overwritePages(connection, log, () => {
+      seen = connection.prepare("pragma user_version").get();
+      return null;
+    }),
+  );
+  expect(seen).toEqual({ user_version: 7 });
+  connection.close();
+  log.close();
+});
