@@ -37,6 +37,7 @@ export const LONG_TESTS = {
     "test/host/app/calls/forgotten-await.test.ts",
     "test/host/app/calls/{callbacks,named-slips,plain-sockets,top-level}.test.ts",
     "test/host/app/http/connection-router.test.ts",
+    "test/host/control/control.test.ts",
     "test/host/app/jobs/run-jobs.test.ts",
     "test/host/hooks/role-hooks.test.ts",
     "test/host/program/process/diagnose-program.test.ts",
@@ -48,8 +49,10 @@ export const LONG_TESTS = {
     "test/host/app/files/pool-uploads.test.ts",
     "test/host/spaces/openapi.test.ts",
     "test/proxy/relay/h2-bounds.test.ts",
+    "test/proxy/relay/request/late-answer.test.ts",
     "test/simulation/core/simulation.test.ts",
-    "test/deploy/diagnose/support-command.test.ts",
+    "test/deploy/diagnose/{status,support-command}.test.ts",
+    "test/deploy/takeover/switchover.test.ts",
     "test/deploy/import-export/{import-advice,reused-keys,same-meaning}.test.ts",
     "test/deploy/join/join.test.ts",
     "test/deploy/vault/{copy-vault,vault-commands}.test.ts",
@@ -60,7 +63,7 @@ export const LONG_TESTS = {
     "test/host/program/{program-runner,scheduled-requests}.test.ts",
     "test/host/program/data/large-files.test.ts",
     "test/host/replica/difference.test.ts",
-    "test/host/spaces/{changes-property,files}.test.ts",
+    "test/host/spaces/{changes-property,files,spaces}.test.ts",
     "test/host/store/order-changes.test.ts",
     "test/host/app/jobs/job-keeper.test.ts",
     "test/proxy/admin/page-script.test.ts",
@@ -85,5 +88,5 @@ export const LONG_TESTS = {
   whole: ["test/simulation/{,jobs/,members/}simulation.test.ts", "test/cluster/failover.test.ts"],
 } as const;
 
-/** Long tests that may run beside each other. `.ci/run` runs another quarter of them for each commit. */
+/** Long tests that may run beside each other. `.ci/run` runs another sixth of them for each commit. */
 export const SLOW_TESTS = [...LONG_TESTS.slow, ...LONG_TESTS.moving, ...LONG_TESTS.processes];
