@@ -1,6 +1,7 @@
 /**
  * Applies changes of the configuration file to a running node. An invalid file changes nothing and is logged. Keys that
- * need a restart keep their old values and are logged, too.
+ * need a restart keep their old values and are logged, too. A file with which the node could not start is applied as far as
+ * possible, and reported like an invalid one, so that nobody restarts the node with it.
  */
 import type { Clock } from "../clock.ts";
 import { reasonOf } from "../errors.ts";
@@ -11,6 +12,7 @@ import { initialStatus, OF_SECRET, type ConfigStatus } from "./config-status.ts"
 import { changedPaths } from "../config/flat-config.ts";
 import { parseConfigText, readConfigAgain } from "../config/load-config.ts";
 import { runningConfig, type ConfigOwner } from "./running-config.ts";
+import { startObstacles } from "./start-obstacles.ts";
 import type { Env } from "../config/env-substitution.ts";
 
 export interface ConfigReloaderOptions {
@@ -29,6 +31,8 @@ export interface ConfigReloaderOptions {
 }
 
 export const NEEDS_RESTART = "the configuration was changed: restart this node to apply all of it";
+const NOT_VALID = "the changed configuration is not valid: this node continues with the previous one";
+const CANNOT_RESTART = "this node could not start with the changed configuration: correct it before any restart";
 const POLL_MS = 2000;
 /** A copy over a slow network may pause in the middle, and half a file can be valid. */
 const SETTLED_MS = 500;
@@ -38,6 +42,8 @@ export class ConfigReloader {
   #status: ConfigStatus;
   /** The last valid configuration from the file. */
   #file: Config;
+  /** Why that is not the present file; `null`: it is. */
+  #refusal: string | null = null;
   #secretProblem: string | null = null;
   /** `null`: it does not follow the file yet. */
   #text: SettledFile<string> | null = null;
@@ -90,8 +96,9 @@ export class ConfigReloader {
   /** Applies the file again, because the result of `effective` may have changed. */
   refresh(): void {
     const { effective, owner } = this.#options;
-    const { problem } = this.#status;
-    this.#publish({ ...runningConfig(this.#status.config, effective(this.#file), owner), problem });
+    const wanted = effective(this.#file);
+    const problem = this.#refusal ?? startObstacles(wanted, owner.id)[0]?.message ?? null;
+    this.#publish({ ...runningConfig(this.#status.config, wanted, owner), problem });
   }
 
   async #read(): Promise<string> {
@@ -102,17 +109,19 @@ export class ConfigReloader {
   }
 
   #judge({ content, text }: Reading<string>): void {
-    const { config, env, effective, owner } = this.#options;
+    const { config, env } = this.#options;
     try {
       if (content === null) return this.#refuse(text);
       this.#file = parseConfigText(content, config.file, env);
     } catch (error) {
       return this.#refuse(reasonOf(error));
     }
-    this.#publish({ ...runningConfig(this.#status.config, effective(this.#file), owner), problem: null });
+    this.#refusal = null;
+    this.refresh();
   }
 
   #refuse(problem: string): void {
+    this.#refusal = problem;
     this.#publish({ ...this.#status, problem });
   }
 
@@ -130,13 +139,10 @@ export class ConfigReloader {
     const { log } = this.#options;
     const { problem, pendingRestart } = this.#status;
     if (problem !== null && problem !== before.problem)
-      log.error(
-        { reason: problem },
-        "the changed configuration is not valid: this node continues with the previous one",
-      );
+      log.error({ reason: problem }, this.#refusal === null ? CANNOT_RESTART : NOT_VALID);
     if (problem === null && before.problem !== null) log.info({}, "the configuration is valid again");
     if (changed.length > 0) log.info({ changed }, "the node applied the changed configuration");
-    if (pendingRestart.length > 0 && pendingRestart.join() !== before.pendingRestart.join())
-      log.warn({ pendingRestart }, NEEDS_RESTART);
+    const isNews = pendingRestart.join() !== before.pendingRestart.join() || before.problem !== null;
+    if (pendingRestart.length > 0 && problem === null && isNews) log.warn({ pendingRestart }, NEEDS_RESTART);
   }
 }

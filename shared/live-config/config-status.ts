@@ -3,7 +3,7 @@ import type { Config } from "../config/settings/config.ts";
 
 export interface ConfigStatus {
   readonly config: Config;
-  /** Why the present file cannot be used; the node continues with the previous configuration. `null`: the file is valid. */
+  /** Why the node could not start with the present file; it continues with `config`. `null`: the file is valid. */
   readonly problem: string | null;
   /** Changes that need a restart of this node: paths, such as `hosts[host-a].listen`. */
   readonly pendingRestart: readonly string[];

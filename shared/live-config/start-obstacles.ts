@@ -4,17 +4,22 @@
  */
 import type { Config, ProxyConfig } from "../config/settings/config.ts";
 import { HotspareError } from "../errors.ts";
+import type { NodeId } from "../ids.ts";
 import { formatAddress, isLoopback, isWildcard, type Address } from "../net/address.ts";
 
-export const startObstacles = (config: Config): readonly HotspareError[] =>
-  [
-    ...config.proxies.map((proxy) => unguardedAdmin(config, proxy)),
-    ...config.proxies.flatMap(({ listen, admin, gossip }) => [
+/** @param node the only one to look at; without it, all. */
+export function startObstacles(config: Config, node?: NodeId): readonly HotspareError[] {
+  const isAsked = ({ id }: { readonly id: NodeId }): boolean => node === undefined || id === node;
+  const [proxies, hosts] = [config.proxies.filter(isAsked), config.hosts.filter(isAsked)];
+  return [
+    ...proxies.map((proxy) => unguardedAdmin(config, proxy)),
+    ...proxies.flatMap(({ listen, admin, gossip }) => [
       sharedPort(config, "proxies[].admin", admin, listen),
       sharedPort(config, "proxies[].gossip", gossip, listen),
     ]),
-    ...config.hosts.map(({ listen, control }) => sharedPort(config, "hosts[].control", control, listen)),
+    ...hosts.map(({ listen, control }) => sharedPort(config, "hosts[].control", control, listen)),
   ].filter((obstacle) => obstacle !== null);
+}
 
 /** @throws {HotspareError} HS_CONFIG_INVALID if other machines could reach the admin listener without TLS or a token. */
 export function requireGuard(config: Config, proxy: ProxyConfig): void {

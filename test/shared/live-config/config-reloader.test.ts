@@ -4,6 +4,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { ConfigReloader } from "../../../shared/live-config/config-reloader.ts";
 import type { ConfigStatus } from "../../../shared/live-config/config-status.ts";
+import type { ConfigOwner } from "../../../shared/live-config/running-config.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { silentLog, type Log } from "../../../shared/log.ts";
@@ -28,12 +29,11 @@ beforeEach(() => {
 });
 afterEach(() => keeper.stop());
 
-function begin(): void {
+function begin(owner: ConfigOwner = { kind: "host", id: parseNodeId("host-a") }): void {
   applied = [];
   errors = [];
   effective = (config) => config;
   const log: Log = { ...silentLog, error: (fields) => errors.push(fields) };
-  const owner = { kind: "host", id: parseNodeId("host-a") } as const;
   const given = { config: loadConfig(file, {}), owner, env: {}, clock: quickClock, log };
   announced = [];
   const onChangeSeen = (): void => void announced.push(keeper.status.config.health.intervalMs);
@@ -115,6 +115,26 @@ it("the reloader applies no part of a setting that needs a restart, and names it
   write("300ms");
   await until(() => last()?.pendingRestart.length === 0);
   expect(keeper.status).toBe(last());
+});
+
+it.each([
+  ["proxy", "proxy-1", "127.0.0.1:8090", "10.0.0.11:8090", "proxies[].admin"],
+  ["host", "host-a", "127.0.0.1:7100", '0.0.0.0:7101", advertise: "127.0.0.1:7100', "hosts[].control"],
+] as const)("the reloader of a %s reports a file with which it could not restart", async (kind, id, from, to, key) => {
+  await keeper.stop();
+  begin({ kind, id: parseNodeId(id) });
+  writeFileSync(file, text("300ms").replace(from, to));
+  await has(300);
+  expect(last()?.problem).toContain(`${key}: found`);
+  expect(errors).toHaveLength(1);
+  write("300ms");
+  await until(() => last()?.problem === null);
+});
+
+it("the reloader reports no file with which only another node could not restart", async () => {
+  writeFileSync(file, text("300ms").replace("127.0.0.1:8090", "10.0.0.11:8090"));
+  await has(300);
+  expect(last()?.problem).toBeNull();
 });
 
 it("the reloader applies changed decisions of operators, and keeps them after an edit of the file", async () => {
