@@ -23,7 +23,18 @@ function cacheFolder(env, fs) {
   if (!own) return null;
   // A sandbox may forbid the folder, as ProtectHome of systemd does.
   if (!fs.existsSync(own) || (process.getuid && fs.statSync(own).uid !== process.getuid())) return null;
+  if (mayHang(own, fs)) return null;
   return own === env.HOME ? own + "/.cache/hotspare" : own + "/hotspare";
+}
+
+/**
+ * The home of the service's user is the disk of the hosts. Even `mkdir` waits while that disk hangs, and people need
+ * `doctor` and `failover` just then. A disk from which this program runs has to answer anyway.
+ */
+function mayHang(folder, fs) {
+  var disk = fs.statSync(folder).dev;
+  var isNode = ["host", "proxy", "member", "up"].indexOf(process.argv[2]) !== -1;
+  return !isNode && disk !== fs.statSync("/").dev && disk !== fs.statSync(process.argv[1]).dev;
 }
 
 /** Lets later starts, and those of threads and nodes, skip most of the compiling. Does nothing where the folder cannot be written. */

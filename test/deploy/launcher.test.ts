@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import {
   chownSync,
+  existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
@@ -13,12 +14,13 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, describe, expect, it } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { freePorts } from "../cluster/free-ports.ts";
 
 const launcher = new URL("../../deploy/cli/launcher.js", import.meta.url).pathname;
 const main = new URL("../../deploy/cli/main.ts", import.meta.url).pathname;
 const folder = mkdtempSync(join(tmpdir(), "hotspare-launcher-"));
+const OTHER_DISK = "/dev/shm";
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 const run = (...args: readonly string[]) => spawnSync(process.execPath, args, { encoding: "utf8", cwd: folder });
@@ -107,7 +109,7 @@ describe("the launcher", () => {
 
   it("keeps what it compiled in a folder of its user, and works without one", () => {
     const own = { NODE_COMPILE_CACHE: undefined, CACHE_DIRECTORY: "", XDG_CACHE_HOME: "", LOCALAPPDATA: "" };
-    expect(runIn({ ...own, HOME: folder }, launcher, "version")).toMatchObject({ status: 0, stderr: "" });
+    expect(runIn({ ...own, HOME: folder }, launcher, "up", "--help")).toMatchObject({ status: 0, stderr: "" });
     expect(readdirSync(join(folder, ".cache", "hotspare"))).toHaveLength(1);
     // V8 rejects the code of a command in a node, which has other flags.
     runIn({ ...own, HOME: folder }, launcher, "host", "--help");
@@ -116,6 +118,19 @@ describe("the launcher", () => {
     for (const home of ["", "/dev/null", join(folder, "none"), join(folder, "x".repeat(300))])
       expect(runIn({ ...own, HOME: home }, launcher, "version")).toMatchObject({ status: 0, stderr: "" });
   });
+
+  it.skipIf(!existsSync(OTHER_DISK))(
+    "lets no command but that of a node write to a home on another disk, which may hang",
+    () => {
+      const HOME = mkdtempSync(join(OTHER_DISK, "hotspare-home-"));
+      onTestFinished(() => rmSync(HOME, { recursive: true }));
+      const env = { NODE_COMPILE_CACHE: undefined, CACHE_DIRECTORY: "", XDG_CACHE_HOME: "", LOCALAPPDATA: "", HOME };
+      expect(runIn(env, launcher, "doctor", "--help")).toMatchObject({ status: 0, stderr: "" });
+      expect(readdirSync(HOME)).toEqual([]);
+      runIn(env, launcher, "host", "--help");
+      expect(readdirSync(HOME)).toEqual([".cache"]);
+    },
+  );
 
   it.skipIf(process.getuid?.() !== 0)("keeps nothing in a folder of another user, who could change it", () => {
     const home = join(folder, "another");
@@ -128,7 +143,7 @@ describe("the launcher", () => {
       LOCALAPPDATA: "",
       HOME: home,
     };
-    expect(runIn(env, launcher, "version")).toMatchObject({ status: 0, stderr: "" });
+    expect(runIn(env, launcher, "up", "--help")).toMatchObject({ status: 0, stderr: "" });
     expect(readdirSync(home)).toEqual([]);
   });
 
