@@ -6,7 +6,7 @@ import type { Config } from "../../shared/config/settings/config.ts";
 import { listCheckpoints } from "../../shared/formats/checkpoint/list-checkpoints.ts";
 import { readHostStatusFiles } from "../../shared/formats/host-status-file.ts";
 import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
-import { isOfServer, type RecordHeader } from "../../shared/formats/journal/record.ts";
+import { isOfServer, operationsOf, type RecordHeader } from "../../shared/formats/journal/record.ts";
 import { decodeReceipt } from "../../shared/formats/receipt/receipt-codec.ts";
 import { readReceiptFile } from "../../shared/formats/receipt/read-receipt.ts";
 import { poolDecisions, type Decisions } from "../../shared/formats/revisions/decisions.ts";
@@ -17,6 +17,7 @@ import { epoch, slot, type Slot } from "../../shared/position.ts";
 import { journalFolder, parseNumber, poolsFolder, receiptName, shardFolder } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { HostStatusFile } from "../../shared/wire/host-status.ts";
+import { idsIn } from "../store/schema/schema-entries.ts";
 import { JournalReader } from "./journal-reader.ts";
 
 export interface UnconfiguredPool {
@@ -42,6 +43,8 @@ const SCHEMA_COMMITS = 1;
 /** Returns how many writes of clients a pool has had after this commit. */
 export const writesAt = (lsn: number): number => Math.max(0, lsn - SCHEMA_COMMITS);
 
+/** A pool with more records counts as one with data, because each of them costs a request. */
+const MAX_IDLE_RECORDS = 64;
 /** Largest number of pools to look at. */
 const MAX_LOOKS = 256;
 /** A host has ended if its status is so much older than the newest one. The clocks of hosts may differ by less. */
@@ -119,10 +122,24 @@ export async function describePool(vault: Vault, pool: PoolId): Promise<Unconfig
   const writtenMs = (header && (await writtenAt(vault, pool, header))) ?? manifest?.wallMs ?? null;
   const first = await new JournalReader(vault, pool).find(slot(1));
   const fence = first.type === "record" && first.sealed.record.kind === "fence" ? first.sealed.record.fence : null;
-  const writes = header === null ? null : writesAt(header.firstLsn + header.commits - 1);
+  const writes = header === null ? null : await writesUpTo(header, new JournalReader(vault, pool));
   const stateBytes = manifest?.imageBytes ?? null;
   const found = { pool, records: last, stateBytes, beganMs: fence?.wallMs ?? null, writtenMs, hasData: writes !== 0 };
   return { ...found, writes, ...((manifest ?? fence)?.schema.some(isOfServer) && { isServer: true }) };
+}
+
+/** Later versions of an application commit their schema entries, too. A pool that has had nothing else has no data. */
+async function writesUpTo(last: RecordHeader, reader: JournalReader): Promise<number> {
+  const writes = writesAt(last.firstLsn + last.commits - 1);
+  if (writes === 0 || last.slot > MAX_IDLE_RECORDS) return writes;
+  for (let at: number = last.slot; at > 0; at -= 1) {
+    const found = await reader.find(slot(at));
+    if (found.type !== "record") return writes;
+    const { record } = found.sealed;
+    const schemaCommits = idsIn(operationsOf(record)).length > 0 ? 1 : 0;
+    if (record.header.commits > schemaCommits) return writes;
+  }
+  return 0;
 }
 
 async function lastSlot(vault: Vault, pool: PoolId): Promise<Slot | null> {

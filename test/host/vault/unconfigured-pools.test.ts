@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { UnconfiguredPoolWatch } from "../../../host/node/unconfigured-pool-watch.ts";
+import { RECORD_ENTRY } from "../../../host/store/schema/schema-entries.ts";
 import { unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
@@ -49,6 +50,24 @@ test("a pool in the vault without any write has no data, whatever hosts stored t
     ["main", false],
     ["shop", true],
   ]);
+});
+
+test.each([
+  ["only later schema entries", ["entry", "entry", "entry"], false],
+  ["a write between its schema entries", ["entry", "write", "entry"], true],
+  ["a write in one batch with a schema entry", ["entry", "both"], true],
+  ["a record that is gone", ["entry", "gone", "entry"], true],
+])("a pool in the vault that has had %s", async (_, batches, hasData) => {
+  const [vault, chain] = [await vaultWith({}), new Chain()];
+  for (const batch of batches) {
+    chain.fence("host-a");
+    const sql = batch === "write" ? "create table t (a)" : RECORD_ENTRY;
+    chain.batch([{ type: "sql", sql, parameters: [] }], batch === "both" ? 2 : 1);
+  }
+  for (const { record, bytes } of chain.records)
+    if (batches[record.header.slot / 2 - 1] !== "gone")
+      await vault.put(recordName(parsePoolId("shop"), record.header.slot), bytes);
+  expect(await unconfiguredPools(vault, [])).toMatchObject([{ hasData }]);
 });
 
 test("a pool in the vault that another host still has in its configuration does not count until that host has ended", async () => {
