@@ -235,7 +235,8 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
   const again = `If it still does not answer, restart ${id}`;
   if (state === "T" || state === "t")
     return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
-  if (machine !== null && machine.load > BUSY * machine.cores) {
+  // A process that this user may not see could be stopped, whatever the load is.
+  if (machine !== null && state !== null && machine.load > BUSY * machine.cores) {
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
     return found(
       `this machine is overloaded, with a load of ${load}`,
