@@ -100,12 +100,17 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
       fields,
       "?",
     ),
-  [SLIP_WAITED]: (fields) =>
-    mistake(
-      `${requestOf(fields)}: the answer waited for ${text(fields["call"])}. Is an \`await\` missing`,
-      fields,
-      `${orAtCaller(fields)} After a failed Promise.all this is normal`,
-    ),
+  [SLIP_WAITED]: (fields) => {
+    const waited = `${requestOf(fields)}: the answer waited for ${text(fields["call"])}`;
+    const normal = "After a failed Promise.all this is normal";
+    return fields["isAwaited"] === true
+      ? mistake(
+          waited,
+          fields,
+          `. Is an \`await\` missing on the way there${fromRoute(fields)}, or a \`return\` before an earlier reply? ${normal}`,
+        )
+      : mistake(`${waited}. Is an \`await\` missing`, fields, `${orAtCaller(fields)} ${normal}`);
+  },
   [SLIP_UNUSED]: (fields) =>
     mistake(
       `${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`,
@@ -172,6 +177,8 @@ const TIMER_ON_STANDBY =
 /** A helper may rightly return the promise of its call, so that its caller lacks the `await`. */
 const orAtCaller = ({ route }: Fields): string =>
   `, or where that function is called${typeof route === "string" ? ` in the route at ${text(route)}` : ""}?`;
+
+const fromRoute = ({ route }: Fields): string => (typeof route === "string" ? ` from the route at ${text(route)}` : "");
 
 const requestOf = ({ method, path }: Fields): string => `${text(method)} ${text(path)}`;
 

@@ -17,7 +17,7 @@ export interface Slip {
   readonly place: string | null;
   /** `null`: it has not failed, or not yet. */
   readonly failure: { readonly error: unknown } | null;
-  /** The call has its `await`, but nobody handles the failure of the function around it. */
+  /** The call has its `await`, but nobody waits for the function around it, or handles its failure. */
   readonly isAwaited?: boolean;
   /** The call is inside a write, where it cannot have an `await`. */
   readonly isNested?: true;
@@ -190,7 +190,8 @@ export class PoolCalls {
 
   /** The calls that still run. After a failure awaited ones do not count, because `Promise.all` has left them behind. */
   get open(): readonly Slip[] {
-    return [...this.#running].filter((call) => this.lastFailure === null || this.#unused.has(call)).map(slipOf);
+    const calls = [...this.#running].filter((call) => this.lastFailure === null || this.#unused.has(call));
+    return calls.map((call) => ({ ...slipOf(call), isAwaited: !this.#unused.has(call) }));
   }
 
   /** The calls that have ended, but whose results nobody has used. */

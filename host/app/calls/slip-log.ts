@@ -117,9 +117,9 @@ export class SlipLog {
 
   /** The application may have wanted the answer to be first, so this is no error. */
   waited(slips: readonly Slip[], request: FastifyRequest): void {
-    for (const { call, place } of slips)
+    for (const { call, place, isAwaited } of slips)
       if (this.#isNewFor(request, place))
-        this.#log.warn({ call, place, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_WAITED);
+        this.#log.warn({ call, place, isAwaited, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_WAITED);
   }
 
   /** The calls have ended before the answer, but nobody looked at their results. */

@@ -135,6 +135,20 @@ const told: [string, string, string, string][] = [
     "POST /: the answer waited for pool.write. Is an `await` missing at /a/app.ts:6:1, or where that function is called? After a failed Promise.all this is normal",
   ],
   [
+    "that a `return` may be missing, if the call has its `await`",
+    line({
+      level: 40,
+      msg: SLIP_WAITED,
+      method: "POST",
+      path: "/",
+      call: "pool.write",
+      place: "/a/app.ts:6:1",
+      isAwaited: true,
+    }),
+    "trouble",
+    "POST /: the answer waited for pool.write at /a/app.ts:6:1. Is an `await` missing on the way there, or a `return` before an earlier reply? After a failed Promise.all this is normal",
+  ],
+  [
     "the route of a helper whose error names no line",
     line({
       level: 50,

@@ -462,6 +462,12 @@ export default (async (app, options) => {
     void pool.write(request, add("raw success"));
     raw.writeHead(200).end("ok");
   });
+  app.post("/unreturned-view", async (request, reply) => {
+    // As `reply.view` does, when it has read its template.
+    queueMicrotask(() => process.nextTick(() => void reply.send("name missing")));
+    await pool.write(request, add("unreturned view"));
+    return reply;
+  });
   app.post("/raw-awaited", async (request, { raw }) => {
     await pool.write(request, add("raw awaited"));
     raw.writeHead(200).end("ok");

@@ -23,6 +23,12 @@ it("an answer waits for a write without `await`, and the log names the line", as
   expect(missing()).toEqual([]);
 });
 
+it("the terminal asks for a `return` if a reply overtakes a write that has its `await`", async () => {
+  expect(await post("/unreturned-view")).toBe("200");
+  const shown = logged.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text);
+  expect(shown).toContainEqual(expect.stringContaining("or a `return` before an earlier reply?"));
+});
+
 it("a slip in the heartbeat of a WebSocket ends no host", async () => {
   const socket = new WebSocket(`${careless.address}/beating-chat`);
   await until(() => logged.length >= 3);
