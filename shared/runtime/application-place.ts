@@ -56,6 +56,12 @@ export function libraryOf(error: unknown): string | null {
 /** Such an error may be Hotspare's, and then another host should serve. */
 const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
 
+/** Returns whether a path may not be used so. The units make most folders read-only, on each host alike. */
+export const isForbiddenPath = ({ code, path }: NodeJS.ErrnoException): boolean =>
+  path !== undefined && /^(?:EROFS|EACCES|EPERM)$/.test(String(code));
+
+const isOfHost = (error: NodeJS.ErrnoException): boolean => OF_HOST.test(String(error.code)) && !isForbiddenPath(error);
+
 /** Only an application or its client causes these, also if the stack does not show it, as in `then(pool.files.read)`. */
 const OF_INPUT = /^HS_(?:WRITE_MISUSE|JOB_INVALID|FILE_EXPIRED|BODY_|MEDIA_TYPE)/;
 
@@ -82,7 +88,7 @@ export const isHandedOver = (error: Error): boolean => handedOver.has(error);
 export function isOfApplication(error: unknown): boolean {
   if (!(error instanceof Error) || (placeInApplication(error) ?? placeOfMisuse(error)) !== null) return true;
   const code = String((error as NodeJS.ErrnoException).code);
-  return isHandedOver(error) || OF_INPUT.test(code) || (!makersOf(error).some(isOwn) && !OF_HOST.test(code));
+  return isHandedOver(error) || OF_INPUT.test(code) || (!makersOf(error).some(isOwn) && !isOfHost(error));
 }
 
 /** Node's streams make an error in their own listener if a stream closes too early. */
@@ -229,14 +235,12 @@ const CALLS_HANDLER = /\n\s+at (?:preHandlerCallback|hookIterator)/;
  * a later callback has thrown it, as after `process.nextTick(callback, error)`.
  */
 export const isMadeInHandler = (error: NodeJS.ErrnoException): boolean =>
-  CALLS_HANDLER.test(error.stack ?? "") &&
-  (placeInApplication(error) ?? libraryOf(error)) !== null &&
-  !OF_HOST.test(String(error.code));
+  CALLS_HANDLER.test(error.stack ?? "") && (placeInApplication(error) ?? libraryOf(error)) !== null && !isOfHost(error);
 
 /** Returns whether the application or a library has made the error, and an `error` event had no listener. Node.js marks such errors. */
 export function isUnheardEvent(error: NodeJS.ErrnoException): boolean {
   const isMarked = Object.getOwnPropertySymbols(error).some(({ description }) => description === UNHEARD_MARK);
-  return isMarked && (placeInApplication(error) ?? libraryOf(error)) !== null && !OF_HOST.test(String(error.code));
+  return isMarked && (placeInApplication(error) ?? libraryOf(error)) !== null && !isOfHost(error);
 }
 
 const UNHEARD_MARK = "kEnhanceStackBeforeInspector";

@@ -4,6 +4,7 @@
  */
 import type { EventEmitter } from "node:events";
 import {
+  isForbiddenPath,
   isHandedOver,
   isMadeInHandler,
   isMadeOnPurpose,
@@ -96,10 +97,11 @@ function failsOnlyRequest(error: NodeJS.ErrnoException, isApart: boolean): boole
   const { stack = "", code = "", syscall = "" } = error;
   const isOnPurpose = stack.includes("node:internal/timers") && isMadeOnPurpose(error);
   if (isHandedOver(error) || isUnheardEvent(error) || isMadeInHandler(error)) return true;
-  if (isApart) return OF_PATH.test(code) || (!isOnPurpose && isOfApplication(error));
+  const isOfPath = OF_PATH.test(code) || isForbiddenPath(error);
+  if (isApart) return isOfPath || (!isOnPurpose && isOfApplication(error));
   if (OF_CONNECTING.test(syscall) || OF_BROKEN_CONNECTION.test(code)) return true;
   // Another host would fail at the same command or upload. Hotspare throws no such error in a callback.
   if (isOfNodeAlone(error)) return true;
   // The error of `if (error) throw error`, or of a stream without a listener, has no frames. That of a missing program has only those of Node.js.
-  return OF_PATH.test(code) && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
+  return isOfPath && (!stack.includes("\n    at ") || syscall.startsWith("spawn "));
 }

@@ -2,6 +2,7 @@
 import { execFile, execFileSync } from "node:child_process";
 import { createDecipheriv } from "node:crypto";
 import { once } from "node:events";
+import { appendFile, createWriteStream, promises as files } from "node:fs";
 import { get } from "node:https";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { finished, pipeline, Readable, Transform, Writable, promises as streams } from "node:stream";
@@ -20,6 +21,12 @@ const begun = (): Readable => {
 };
 const rethrow = (error?: Error | null): void => {
   if (error) throw error;
+};
+/** Not even root may make this file. */
+const FORBIDDEN = "/sys/upload";
+/** The units make the folder of an application read-only, which a test cannot do without a mount. */
+const asReadOnly = (error: unknown): never => {
+  throw Object.assign(error as Error, { code: "EROFS" });
 };
 
 // oxlint-disable-next-line import/no-default-export -- an application is the default export of its module
@@ -56,6 +63,9 @@ export default (async (app, { pool }) => {
   app.post("/no-cipher", (request) => {
     request.raw.pipe(createDecipheriv("aes-128-cbc", Buffer.alloc(16), Buffer.alloc(16))).resume();
   });
+  app.post("/forbidden-upload", (request) => void request.raw.pipe(createWriteStream(FORBIDDEN)));
+  app.post("/read-only-callback", () => appendFile(FORBIDDEN, "a", asReadOnly));
+  app.post("/read-only-promise", () => void files.appendFile(FORBIDDEN, "a").catch(asReadOnly));
   app.post("/no-thread", () => void new Worker("./absent.js"));
 
   app.post("/next-tick", () => process.nextTick(rethrow, new Error("at once")));
