@@ -29,7 +29,7 @@ export const nodeRemove: CommandOperation = {
     const { id } = order.node;
     await requireOffline(order);
     const outcome = await decideNode(order, { type: "remove", node: id });
-    const text = `${id} is removed. Stop its process. Running nodes delete it from their copies of the configuration`;
+    const text = `${id} is removed. Stop its process. Running nodes delete it from their copies of the configuration where they may write them. Under systemd they may not: delete its entry on each machine`;
     return outcome("removed", text);
   },
 };
