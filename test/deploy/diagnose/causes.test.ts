@@ -609,6 +609,16 @@ test.each([
   },
 );
 
+test.each([
+  [{ pid: 42, state: "S" }, "host-a needs nothing"],
+  [{ pid: null, state: null }, "as root, which sees whether the process of host-a is stopped"],
+])("on an overloaded machine the doctor clears a node only if it sees its process: %j", (seen, cure) => {
+  const refusal = { cause: "silent", reason: "no complete response within 2000 ms" } as const;
+  const machine = { processes: [{ node: "host-a", uid: 850, ...seen }], load: 40, cores: 2 };
+  const overloaded = facts({ hosts: [{ ...primary, report: null, refusal }, standby], machine });
+  expect(diagnose(overloaded).find(({ text }) => text.includes("is overloaded"))?.mend).toContain(cure);
+});
+
 test("the cure for an application that does not load names the machine", () => {
   const hosts = hostsWith({ alarm: "HS_APP_INVALID: Cannot find package 'ws'" });
   const found = diagnose(facts({ hosts })).find(({ text }) => text.includes("host-b has stopped"));

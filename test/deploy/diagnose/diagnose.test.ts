@@ -487,12 +487,6 @@ const rows: readonly Row[] = [
     /does not answer: this machine is overloaded, with a load of 40 on 2 cores$/,
   ],
   [
-    "an overloaded machine, and a process that this user may not see",
-    late({ processes: [{ node: "host-b", uid: 850, pid: null, state: null }], load: 40, cores: 2 }),
-    "error",
-    /does not answer: its process is stopped, hangs or is on an overloaded machine$/,
-  ],
-  [
     "a process that hangs on a quiet machine",
     late({ processes: [{ node: "host-b", uid: 850, pid: 42, state: "D" }], load: 1, cores: 2 }),
     "error",

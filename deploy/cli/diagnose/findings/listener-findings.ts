@@ -235,12 +235,16 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
   const again = `If it still does not answer, restart ${id}`;
   if (state === "T" || state === "t")
     return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
-  // A process that this user may not see could be stopped, whatever the load is.
-  if (machine !== null && state !== null && machine.load > BUSY * machine.cores) {
+  if (machine !== null && machine.load > BUSY * machine.cores) {
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
+    // A process that this user may not see could be stopped, whatever the load is.
+    const ofNode =
+      state === null
+        ? `Run hotspare doctor as root, which sees whether the process of ${id} is stopped`
+        : `${id} needs nothing`;
     return found(
       `this machine is overloaded, with a load of ${load}`,
-      `find out what keeps the machine busy (top), and stop or move it. ${id} needs nothing. If it is Hotspare itself, and pools keep moving, ${fewerMoves(health)}`,
+      `find out what keeps the machine busy (top), and stop or move it. ${ofNode}. If it is Hotspare itself, and pools keep moving, ${fewerMoves(health)}`,
     );
   }
   if (isEntering) return found("it runs a schema entry, so it is probably busy", awaitEntry(id));
