@@ -5,14 +5,14 @@
  */
 import { RICH_SCHEMA_FORMAT } from "../../shared/formats/journal/record-versions.ts";
 import { assert, HotspareError, isHotspareError, reasonOf } from "../../shared/errors.ts";
-import type { Operation } from "../../shared/formats/journal/record.ts";
+import { RECORD_ENTRY, type Operation } from "../../shared/formats/journal/record.ts";
 import { applyOperations, runSql } from "./operations/apply-operations.ts";
 import type { SqliteConnection } from "./sqlite/connection.ts";
 import { FINISH_IMPORT } from "./import-mark.ts";
 import { countersOf, judgeCounters } from "./operations/id-counters.ts";
 import { runEntry, runWholeEntry } from "./operations/run-entry.ts";
 import { DROP_STAGED, nextRecordOf, stageEntry, type StagedEntry } from "./operations/staged-changes.ts";
-import { RECORD_ENTRY, type SchemaEntry } from "./schema/schema-entries.ts";
+import type { SchemaEntry } from "./schema/schema-entries.ts";
 import { findViolation, violationsOf } from "./schema/schema-rules.ts";
 import type { SchemaView } from "./schema/schema-view.ts";
 import { findBrokenIndex, searchIndexesOf, type SearchIndexes } from "./schema/search-indexes.ts";

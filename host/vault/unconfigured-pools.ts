@@ -6,7 +6,7 @@ import type { Config } from "../../shared/config/settings/config.ts";
 import { listCheckpoints } from "../../shared/formats/checkpoint/list-checkpoints.ts";
 import { readHostStatusFiles } from "../../shared/formats/host-status-file.ts";
 import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
-import { isOfServer, operationsOf, type RecordHeader } from "../../shared/formats/journal/record.ts";
+import { isOfServer, operationsOf, RECORD_ENTRY, type RecordHeader } from "../../shared/formats/journal/record.ts";
 import { decodeReceipt } from "../../shared/formats/receipt/receipt-codec.ts";
 import { readReceiptFile } from "../../shared/formats/receipt/read-receipt.ts";
 import { poolDecisions, type Decisions } from "../../shared/formats/revisions/decisions.ts";
@@ -17,7 +17,6 @@ import { epoch, slot, type Slot } from "../../shared/position.ts";
 import { journalFolder, parseNumber, poolsFolder, receiptName, shardFolder } from "../../shared/vault/layout.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import type { HostStatusFile } from "../../shared/wire/host-status.ts";
-import { idsIn } from "../store/schema/schema-entries.ts";
 import { JournalReader } from "./journal-reader.ts";
 
 export interface UnconfiguredPool {
@@ -136,8 +135,8 @@ async function writesUpTo(last: RecordHeader, reader: JournalReader): Promise<nu
     const found = await reader.find(slot(at));
     if (found.type !== "record") return writes;
     const { record } = found.sealed;
-    const schemaCommits = idsIn(operationsOf(record)).length > 0 ? 1 : 0;
-    if (record.header.commits > schemaCommits) return writes;
+    const hasEntry = operationsOf(record).some((one) => one.type === "sql" && one.sql === RECORD_ENTRY);
+    if (record.header.commits > (hasEntry ? 1 : 0)) return writes;
   }
   return 0;
 }

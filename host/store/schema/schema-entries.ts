@@ -2,7 +2,7 @@
  * The application's schema in the state, `hs_schema`: the entries that have run, in order, with the hash of each text.
  * The application's schema must begin with exactly these.
  */
-import { isOfServer } from "../../../shared/formats/journal/record.ts";
+import { isOfServer, RECORD_ENTRY } from "../../../shared/formats/journal/record.ts";
 import { sha256 } from "../../../shared/hash.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { FIRST_WRITE_VERSION } from "../../../shared/formats/journal/record-versions.ts";
@@ -14,9 +14,6 @@ export const IMPORT_MARK = "hotspare-import-unfinished-";
 
 /** So much of the hash of a former text can stand for it in `replaces`. */
 const NAME_LETTERS = 12;
-
-/** Operation that follows an entry's own; its parameters are position, id and hash. */
-export const RECORD_ENTRY = "insert into hs_schema (position, id, sql_hash) values (?, ?, ?)";
 
 export const readSchemaIds = (connection: SqliteConnection): readonly string[] =>
   readKnown(connection).map(({ id }) => id);

@@ -106,6 +106,9 @@ export type Operation =
   /** Last operation of a batch: each host computes the hash of its state after this record. */
   | { readonly type: "mark" };
 
+/** The SQL that follows that of a schema entry; its parameters are position, id and hash. */
+export const RECORD_ENTRY = "insert into hs_schema (position, id, sql_hash) values (?, ?, ?)";
+
 export interface IdCounter {
   readonly table: string;
   /** The highest id that the table has ever had, or the value that the application set. */

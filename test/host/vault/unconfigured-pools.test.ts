@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { UnconfiguredPoolWatch } from "../../../host/node/unconfigured-pool-watch.ts";
-import { RECORD_ENTRY } from "../../../host/store/schema/schema-entries.ts";
+import { RECORD_ENTRY } from "../../../shared/formats/journal/record.ts";
 import { unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
