@@ -32,7 +32,7 @@ export interface ConfigReloaderOptions {
 
 export const NEEDS_RESTART = "the configuration was changed: restart this node to apply all of it";
 const NOT_VALID = "the changed configuration is not valid: this node continues with the previous one";
-const CANNOT_RESTART = "this node could not start with the changed configuration: correct it before any restart";
+const CANNOT_RESTART = "this node would not start again with the changed configuration: correct it before any restart";
 const POLL_MS = 2000;
 /** A copy over a slow network may pause in the middle, and half a file can be valid. */
 const SETTLED_MS = 500;
