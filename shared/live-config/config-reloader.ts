@@ -42,7 +42,7 @@ export class ConfigReloader {
   #status: ConfigStatus;
   /** The last valid configuration from the file. */
   #file: Config;
-  /** Why that is not the present file; `null`: it is. */
+  /** Why the reloader has refused the present file; `null`: it has not. */
   #refusal: string | null = null;
   #secretProblem: string | null = null;
   /** `null`: it does not follow the file yet. */

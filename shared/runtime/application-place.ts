@@ -56,7 +56,7 @@ export function libraryOf(error: unknown): string | null {
 /** Such an error may be Hotspare's, and then another host should serve. */
 const OF_HOST = /^(?:HS_|EIO$|ENOSPC$|EDQUOT$|EROFS$|ESTALE$)/;
 
-/** Returns whether a path may not be used so. The units make most folders read-only, on each host alike. */
+/** Returns whether the system has refused access to a path. The units make most folders read-only, on each host alike. */
 export const isForbiddenPath = ({ code, path }: NodeJS.ErrnoException): boolean =>
   path !== undefined && /^(?:EROFS|EACCES|EPERM)$/.test(String(code));
 

@@ -237,7 +237,7 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
     return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
   if (machine !== null && machine.load > BUSY * machine.cores) {
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
-    // A process that this user may not see could be stopped, whatever the load is.
+    // A process that this user cannot inspect could be stopped, whatever the load is.
     const ofNode =
       state === null
         ? `Run hotspare doctor as root, which sees whether the process of ${id} is stopped`
