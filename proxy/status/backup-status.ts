@@ -56,8 +56,8 @@ const proofText = ({ ageMs, tookMs, problem }: NonNullable<BackupStatus["proof"]
     : `. It CANNOT BE RESTORED: ${problem}`;
 
 /** What to do if a vault has lost the record of a takeover. */
-export const LOST_FENCE_CURE =
-  "the pool is served, but neither cleaned nor backed up. Copy its state now with hotspare restore --to, and soon give it a new id; see docs/troubleshooting.md, When the vault is older than the hosts";
+export const lostFenceCure = (pool: string): string =>
+  `the pool is served, but neither cleaned nor backed up. Copy its state now with hotspare restore --pool ${pool} --to <file>, and soon give it a new id; see docs/troubleshooting.md, When the vault is older than the hosts`;
 
 const CURES: readonly (readonly [problem: string, cure: (pool: string) => string])[] = [
   [
@@ -81,7 +81,7 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
     "is missing in the pool's journal",
     (pool) => `run hotspare checkpoint --pool ${pool}: the backup goes on from there`,
   ],
-  ["but a later fence refers to it", () => LOST_FENCE_CURE],
+  ["but a later fence refers to it", lostFenceCure],
 ];
 
 const UNRESTORABLE_CURE =

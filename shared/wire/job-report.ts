@@ -35,6 +35,9 @@ export type JobReport = Static<typeof JobReport>;
 export const jobProblems = ({ unclaimed }: JobReport): readonly string[] =>
   unclaimed.map((name) => `jobs named ${name} wait, and no worker runs them`);
 
+/** With several pools the command needs the name of one. */
+export const jobsCommand = (pool: string): string => `hotspare jobs --pool ${pool}`;
+
 /** Says why jobs wait beside one that has the process for itself. */
 export const behindText = (waiting: string, alone: string): string =>
   `jobs named ${waiting} wait while one named ${alone} runs alone for some minutes, because its process has ended before`;

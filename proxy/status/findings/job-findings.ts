@@ -1,5 +1,5 @@
 /** Jobs that wait although their time has come, as a matter of their pool. Pure. */
-import { jobProblems } from "../../../shared/wire/job-report.ts";
+import { jobProblems, jobsCommand } from "../../../shared/wire/job-report.ts";
 import { busyText, CHECK_FIRST } from "../busy-workers.ts";
 import { step, warn, type Finding } from "./finding.ts";
 import { warning } from "./finding-line.ts";
@@ -29,19 +29,18 @@ export const jobFindings = ({ pools, hosts }: JudgedView, { busy }: Around): rea
     const texts = jobTexts(pool).filter((text) => reported.includes(text));
     if (texts.length === 0) return [];
     const because = "Their page says what holds them up, and what to do.";
-    const look = { ...step("Look at its jobs.", because, `hotspare jobs --pool ${pool.id}`), jobsOf: pool.id };
+    const look = { ...step("Look at its jobs.", because, jobsCommand(pool.id)), jobsOf: pool.id };
     const waiting = waitingTexts(pool, busy?.get(pool.id));
     const lines = waiting.map((text) => warning("pools", `pool ${pool.id}: ${text}`, cureOf(pool)));
     return [{ ...warn(headlineOf(pool), `${waiting.join("; ")}.`, look), lines }];
   });
 
 /** Never advises to delete jobs that only wait for a busy worker. */
-function cureOf({ jobs = null }: PoolStatus): string {
-  if (jobs === null || busyText(jobs) === null) return UNKNOWN;
-  return (jobs.alone ?? []).length > 0 ? ALONE : BUSY;
+function cureOf({ id, jobs = null }: PoolStatus): string {
+  const command = jobsCommand(id);
+  if (jobs === null || busyText(jobs) === null)
+    return `run a version of the application that has these jobs, and exports its \`worker\`. If the name is a typo, correct it, and delete these jobs with ${command} --cancel-waiting <name>. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait`;
+  return (jobs.alone ?? []).length > 0
+    ? `wait, or stop that one with ${command} --cancel-running <name> if the others are urgent`
+    : `${CHECK_FIRST}. Then ${command} shows what runs, and for how long. If it hangs, stop it with ${command} --cancel-running <name>`;
 }
-
-const ALONE = "wait, or stop that one with hotspare jobs --cancel-running <name> if the others are urgent";
-const BUSY = `${CHECK_FIRST}. Then hotspare jobs shows what runs, and for how long. If it hangs, stop it with hotspare jobs --cancel-running <name>`;
-const UNKNOWN =
-  "run a version of the application that has these jobs, and exports its `worker`. If the name is a typo, correct it, and delete these jobs with hotspare jobs --cancel-waiting <name>. A cancelled job may also keep its worker busy until its timeout; see docs/monitoring.md, Jobs wait";

@@ -1,7 +1,7 @@
 /** Checks what runs in each pool, such as its program and its jobs, and finds forgotten operators' decisions. Pure. */
 import { hangProblemOf, STILL_TRIES } from "../../../../shared/wire/eligibility.ts";
 import { maintenanceAt } from "../../../../shared/formats/revisions/decisions.ts";
-import { slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
+import { jobsCommand, slowJobs, sumText } from "../../../../shared/wire/job-report.ts";
 import {
   failureText,
   longStart,
@@ -154,20 +154,19 @@ function jobs(facts: DoctorFacts): readonly FindingLine[] {
     if (report === undefined) return [];
     const { failed, paused } = report;
     const failures = failed === 0 ? [] : [`${sumText(failed)} ${failed === 1 ? "job has" : "jobs have"} failed`];
+    const command = jobsCommand(pool);
+    const stop = `look at it with ${command} --list <name>, and stop it with --cancel <id> if it hangs`;
+    const retry = `${command} shows the last error of each name. Remove the cause, then run them with ${command} --retry <name>, or delete them with --cancel-failed <name>`;
+    const resume = `run ${command} --resume <name> when they may begin again`;
     const found = [
-      ...slowJobs(report).map((text) => [text, SLOW] as const),
-      ...failures.map((text) => [text, FAILED] as const),
+      ...slowJobs(report).map((text) => [text, stop] as const),
+      ...failures.map((text) => [text, retry] as const),
       // A pause has no end of its own.
-      ...paused.map((name) => [`jobs named ${name} are paused`, PAUSED] as const),
+      ...paused.map((name) => [`jobs named ${name} are paused`, resume] as const),
     ];
     return found.map(([text, mend]) => warning(SUBJECT, `pool ${pool}: ${text}`, mend));
   });
 }
-
-const SLOW = "look at it with hotspare jobs --list <name>, and stop it with --cancel <id> if it hangs";
-const FAILED =
-  "hotspare jobs shows the last error of each name. Remove the cause, then run them with hotspare jobs --retry <name>, or delete them with --cancel-failed <name>";
-const PAUSED = "run hotspare jobs --resume <name> when they may begin again";
 
 /** A thread waits for each write to its copy of the state. */
 const OR_DISK = "If it names none, or several pools stand still at once, the disk of that machine may hang: see dmesg";

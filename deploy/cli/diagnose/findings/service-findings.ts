@@ -229,7 +229,7 @@ function alarmCure(
   { pool, host, primary }: { readonly pool: string; readonly host: string; readonly primary: string | null },
 ): string {
   if (stuckAtOf({ alarm }) !== null)
-    return "it restores from the primary's next checkpoint. If there is no primary, start the host that was primary last. Otherwise run hotspare failover --dry-run to see what is left";
+    return `it restores from the primary's next checkpoint. If there is no primary, start the host that was primary last. Otherwise run hotspare failover --pool ${pool} --dry-run to see what is left`;
   if (alarm.startsWith("HS_DATA_UNSUITABLE"))
     return `do on the machine of ${host} what the message says; the host then goes on by itself`;
   if (alarm.startsWith("HS_RECORD_MISSING") && primary !== null)

@@ -1,5 +1,5 @@
 /** Checks the vault from this machine: the right one, writable, enough space, with checkpoints and a complete journal. Pure. */
-import { LOST_FENCE_CURE } from "../../../../proxy/status/backup-status.ts";
+import { lostFenceCure } from "../../../../proxy/status/backup-status.ts";
 import { fullMembers, membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
 import { MAJORITY } from "../../../../shared/vault/members/register.ts";
 import type { UnconfiguredPool } from "../../../../host/vault/unconfigured-pools.ts";
@@ -266,7 +266,7 @@ function poolFindings(
       lastingError(
         SUBJECT,
         `pool ${pool}: the vault has lost record ${lostFence}, the fence of a takeover`,
-        LOST_FENCE_CURE,
+        lostFenceCure(pool),
       ),
     ];
   const found =
