@@ -108,6 +108,8 @@ test.each([["switchover"], ["failover", "--yes"], ["checkpoint"], ["jobs"]])(
     const shownStatus = await status(file);
     expect(JSON.parse(shownStatus.out)).toMatchObject({ hosts: [{ health: "unknown" }] });
     expect(shownStatus.err).toMatch(/host-a listens, but the connection fails: .*expired/i);
+    const { out } = await hotspare(["status", "--config", file], context);
+    expect(out).toMatch(/^cluster \S+ \(nodes listen, but the connection from this machine fails\)/);
   },
 );
 

@@ -17,6 +17,7 @@ import { nodesOnThisMachine, thisMachine } from "./machine/nodes-on-this-machine
 import {
   ProbeBody,
   View,
+  type HostStatus,
   type MaintenanceStatus,
   type PoolStatus,
   type ProxyNodeStatus,
@@ -75,6 +76,10 @@ export interface ClusterStatus extends Omit<View, "proxies" | "addresses" | "sel
 /** Returns whether the pool is served and accepts writes, or is exported and should not be served. */
 export const isAsWanted = ({ exported = null, ...pool }: Pick<PoolStatus, "state" | "exported" | "program">): boolean =>
   shownState(pool) === "serving" || (exported !== null && !isSealedByCopy(exported));
+
+/** Returns a host that listens, but with which TLS fails. It may serve all clients. */
+export const untrustedHost = ({ hosts }: ClusterStatus): HostStatus | undefined =>
+  hosts.find(({ health, reason }) => health === "unknown" && reason !== null);
 
 /** The means to ask the nodes. */
 export interface StatusQuery {

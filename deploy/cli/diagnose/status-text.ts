@@ -7,7 +7,7 @@ import { exportedText, soleHostText } from "../../../shared/formats/revisions/po
 import { membersRemark, strangersHere, type MemberState } from "../../../shared/vault/members/member-states.ts";
 import { jobRemarks } from "../../../shared/wire/job-report.ts";
 import { programRemarks } from "../../../shared/wire/program-report.ts";
-import { isAsWanted, ONLY_THERE, type ClusterStatus } from "../cluster/cluster-status.ts";
+import { isAsWanted, ONLY_THERE, untrustedHost, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { SAID_THERE, rivalText } from "../../../proxy/status/address-view.ts";
 import { noSuccessorText } from "../cluster/no-successor.ts";
 import { roleText } from "./role-text.ts";
@@ -40,7 +40,9 @@ export function statusText(status: ClusterStatus, look: StatusLook): string {
   const source = {
     proxies: "",
     hosts: ` (${unaskedText(status)}: reported by the hosts)`,
-    nobody: " (no node answers)",
+    nobody: untrustedHost(status)
+      ? " (nodes listen, but the connection from this machine fails)"
+      : " (no node answers)",
   }[status.source];
   const tables = [poolTable(status, look), hostTable(status, look), proxyTable(status, look)];
   if (status.addresses.length > 0) tables.push(addressTable(status, colours));

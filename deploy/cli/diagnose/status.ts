@@ -9,7 +9,7 @@ import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { STILL_ROUTED, strandedText } from "../../../proxy/status/findings/address-findings.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
-import { clusterStatus, isAsWanted, NO_GOSSIP, type ClusterStatus } from "../cluster/cluster-status.ts";
+import { clusterStatus, isAsWanted, NO_GOSSIP, untrustedHost, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { formatBytes } from "../terminal/format-bytes.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
@@ -145,11 +145,11 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
 }
 
 /** A node whose TLS handshake fails is running, and a restart would not help it. One that answers late may only be busy. */
-function silenceText({ hosts }: ClusterStatus): string {
-  const running = hosts.find(({ health, reason }) => health === "unknown" && reason !== null);
+function silenceText(status: ClusterStatus): string {
+  const running = untrustedHost(status);
   if (running !== undefined)
     return `${running.id} listens, but the connection fails: ${running.reason}. Run hotspare doctor`;
-  const late = hosts.find(({ reason }) => LATE.test(reason ?? ""));
+  const late = status.hosts.find(({ reason }) => LATE.test(reason ?? ""));
   return late === undefined
     ? "none of them answers"
     : `${late.id} accepts connections, but does not answer in time. The machines may only be busy: run hotspare doctor before you restart anything`;
