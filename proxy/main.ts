@@ -116,7 +116,7 @@ export async function runProxy(
     ...(predecessor && { predecessor }),
     keyIds: () => secret.keyIds(),
     certificates: () => [...reportedConcerns(networks.identities), ...trials.flatMap(({ concerns }) => concerns)],
-    eventFile: join(usualFolder(config.file, "logs"), `${id}.events`),
+    eventFile: join(logsFolder(config, process.env), `${id}.events`),
     openFiles: openFilesLimit(),
     openSpoolFile: temporarySpoolFiles({
       env: process.env,
@@ -251,3 +251,7 @@ function obstacleOf({ pid, platform }: Pick<NodeJS.Process, "pid" | "platform">,
   if (env["HOTSPARE_PARENT_PIPE"] === "1") return "`hotspare up` started it, and would take its end for a failure";
   return null;
 }
+
+/** systemd names the folders of `LogsDirectory=`, with colons between them. */
+const logsFolder = ({ file }: Config, env: Env): string =>
+  env["LOGS_DIRECTORY"]?.split(":")[0] || usualFolder(file, "logs");

@@ -1,7 +1,7 @@
 /** Nodes under systemd: their messages to a real datagram socket, and systemd's check of the units. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -104,6 +104,20 @@ async function stopAsUnit(env: Readonly<Record<string, string>>): Promise<unknow
 }
 
 const UNITS = ["hotspare-host@.service", "hotspare-proxy@.service", "hotspare-member@.service"] as const;
+
+// A process that waits for a hanging disk can neither start nor end, and the disk of the hosts is the one that hangs.
+it("a proxy keeps its events and its compiled code in the folders that its unit names, apart from the data of hosts", async () => {
+  const unit = readFileSync(join(root, "deploy/systemd/hotspare-proxy@.service"), "utf8");
+  expect(unit.match(/^(Cache|Logs)Directory=.*$/gm)).toEqual(["CacheDirectory=hotspare", "LogsDirectory=hotspare"]);
+  const folder = mkdtempSync(join(tmpdir(), "hotspare-logs-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const environment = () => ({ LOGS_DIRECTORY: `${folder}:/var/log/added-by-an-operator` });
+  const nodes = await Nodes.make({ hosts: 1, placement: { ...ON_LOOPBACK, environment } });
+  onTestFinished(() => nodes.end());
+  nodes.start("proxy-1");
+  await until(() => readdirSync(folder).length > 0);
+  expect(readdirSync(folder)).toEqual(["proxy-1.events"]);
+});
 
 describe.skipIf(!has("systemd-analyze"))("the unit (systemd-analyze)", () => {
   it.each([...UNITS, "hotspare-addresses@.service"])("%s is right, as systemd reads it", (unit) => {
