@@ -37,6 +37,7 @@ export const trouble = {
   fenced: (host: string): string => `${host} is fenced`,
   /** The disk with the data folder of the host is full. */
   disk: (host: string): string => `the disk of ${host}`,
+  hungDisk: (host: string): string => `the disk of ${host} hangs`,
   hung: (host: string, pool: string): string => `${pool} hangs at ${host}`,
   /** The clock of the node differs from that of this machine. */
   clock: (node: string): string => `the clock of ${node}`,

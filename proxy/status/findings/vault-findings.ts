@@ -39,9 +39,10 @@ export function memberFindings({ members, self }: JudgedView): readonly Finding[
   const isUnknown = strangersHere(members).length > 0;
   const cure = CURES[order] ?? (isUnknown ? `Repair ${here}.` : "Repair its machine.");
   const finding = warn(sentence(headline), `${detail.join(". ")}.`, step(cure, mend, command));
-  const follows = [
-    isUnknown ? [trouble.tlsSwitch, trouble.stranger, trouble.network] : [trouble.network, trouble.memberFolder],
-  ];
+  const troubled = members.filter(({ id, state }) => state !== "votes" || fullMembers(members).includes(id));
+  const follows = isUnknown
+    ? [[trouble.tlsSwitch, trouble.stranger, trouble.network]]
+    : troubled.map(({ id }) => [trouble.network, trouble.memberFolder, trouble.hungDisk(id)]);
   if (votes >= MAJORITY)
     return [
       {

@@ -257,5 +257,7 @@ const NO_WAY = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|ETIMED
 /** The system still accepts connections for a process that was stopped. */
 const LATE = /^no (?:welcome|answer) within /;
 
+export const isLate = ({ problem }: MemberState): boolean => LATE.test(problem ?? "");
+
 const ALL_EMPTY =
   "if the cluster is new, run hotspare init. If it has served, mount their disks, or follow docs/vault.md, When two disks are lost";

@@ -5,7 +5,7 @@ import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
 import { memberFindings, vaultCure, vaultFindings } from "../../../deploy/cli/diagnose/findings/vault-findings.ts";
 import { statusText } from "../../../deploy/cli/diagnose/status-text.ts";
-import { facts } from "./example-facts.ts";
+import { facts, report, withStandby } from "./example-facts.ts";
 
 const member = (id: string, state: MemberState["state"] = "votes", more: Partial<MemberState> = {}): MemberState => ({
   id: id as NodeId,
@@ -43,6 +43,28 @@ it("status does not call the disk of a member new or unmounted if the member has
   expect(text).toMatch(
     /host-a has found its files damaged, .*To do: check the disk of host-a, .* vault replace host-a/,
   );
+});
+
+describe("the doctor, about a host that stands still", () => {
+  const causes = (problem: string): readonly string[] => {
+    const members = [member("host-a"), member("host-b", "silent", { problem }), member("proxy-1")];
+    return diagnose({ ...withStandby({ report: report({ mainTickAgeMs: 21_000 }) }), members })
+      .filter(({ level, cause }) => level !== "ok" && cause === null)
+      .map(({ text }) => text);
+  };
+
+  it("names its disk as the only cause if its member hangs, too", () => {
+    expect(causes("no welcome within 3000 ms")).toEqual([
+      "the disk of host-b seems to hang: that host has stood still for 21 s, and its member does not answer",
+    ]);
+  });
+
+  it("does not blame the disk if its member has ended", () => {
+    expect(causes("connect ECONNREFUSED")).toEqual([
+      expect.stringMatching(/^2 of 3 members of the vault vote/),
+      expect.stringMatching(/^the main thread of host-b has not ticked/),
+    ]);
+  });
 });
 
 describe("the doctor, about the members of the vault", () => {

@@ -1,12 +1,15 @@
-/** Checks whether the hosts on this machine have room for their copies of the state, and may write there. Pure. */
+/** Checks whether the hosts on this machine have room for their copies of the state and may write there, and whether a disk hangs. Pure. */
 import { formatBytes } from "../../terminal/format-bytes.ts";
 import { CURE } from "../../../../shared/vault/access-problem.ts";
 import { INSTALLED } from "../../terminal/command.ts";
 import type { DiskFacts, DoctorFacts, HostFacts } from "./facts.ts";
-import { passingError, trouble, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
+import { isLate } from "../../../../shared/vault/members/member-states.ts";
+import { passingError, trouble, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 /** The same as in the vault: with less, a host soon fails to apply or restore the state. */
 const MIN_BYTES = 64 * 1024 ** 2;
+/** As long as the doctor waits for a member. */
+const HANGS_MS = 3000;
 const OF_UNIT = /^\/(?:var\/lib|mnt)\/hotspare(?:\/|$)/;
 
 export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
@@ -43,7 +46,18 @@ export const diskFindings = ({ config, disks, hosts, members }: DoctorFacts): re
       { states: [trouble.disk(host)] },
     ),
   ),
+  ...hosts.flatMap((one) => hangingDisk(one, members)),
 ];
+
+/** The host still answers, so its machine runs. A loop in the application would not hold up the member. */
+function hangingDisk({ host: { id }, report }: HostFacts, members: DoctorFacts["members"]): readonly FindingLine[] {
+  const ageMs = report?.mainTickAgeMs ?? 0;
+  if (ageMs < HANGS_MS || !members.some((member) => member.id === id && isLate(member))) return [];
+  const text = `the disk of ${id} seems to hang: that host has stood still for ${Math.round(ageMs / 1000)} s, and its member does not answer`;
+  const mend =
+    "look at dmesg and at the load of its machine, and repair the disk; both then go on by themselves. A restart of the nodes does not help while the disk hangs";
+  return [warning("data folders", text, mend, { states: [trouble.hungDisk(id)] })];
+}
 
 function deniedToMember(id: string, denied: string | null, members: DoctorFacts["members"]): readonly FindingLine[] {
   if (denied === null || members.some((one) => one.id === id && one.state === "votes")) return [];

@@ -288,7 +288,7 @@ const hung = (id: string, { mainTickAgeMs }: NonNullable<HostFacts["report"]>): 
     SUBJECT,
     `${id} accepts no connection, because its main thread has hung for ${Math.round(mainTickAgeMs / 1000)} s`,
     `kill ${id} with SIGKILL and start it again, unless a supervisor does. Its log names the route and line of an endless loop in the application`,
-    { states: [trouble.node(id)] },
+    { states: [trouble.node(id)], follows: [[trouble.hungDisk(id)]] },
   );
 
 const stopping = (id: string): FindingLine =>

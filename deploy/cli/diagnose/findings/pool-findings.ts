@@ -183,7 +183,7 @@ function stalled(facts: DoctorFacts): readonly FindingLine[] {
     if (ageMs <= STALLED_MS) return report.pools.flatMap((entry) => poolStalled(host.id, entry, advice));
     const states = report.pools.map(({ pool }) => trouble.hung(host.id, pool));
     const text = `the main thread of ${host.id} has not ticked for ${Math.round(ageMs)} ms`;
-    return [warning(SUBJECT, text, advice, { states })];
+    return [warning(SUBJECT, text, advice, { states, follows: [[trouble.hungDisk(host.id)]] })];
   });
 }
 
