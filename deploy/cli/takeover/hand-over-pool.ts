@@ -5,8 +5,8 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
-import type { FenceMessage, PoolReport } from "../../../shared/wire/reports.ts";
-import { isOpening, mayRunUntried } from "../../../shared/wire/eligibility.ts";
+import type { FenceMessage, HostReport, PoolReport } from "../../../shared/wire/reports.ts";
+import { isOpening, mayRunUntried, STILL_TRIES } from "../../../shared/wire/eligibility.ts";
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { awaitProgram } from "./await-program.ts";
 import { giveBack } from "./give-back.ts";
@@ -85,13 +85,11 @@ export async function moveToNext(
   // Slightly longer than a host takes at most.
   const timeoutMs = HOOKS_MS + link.config.takeover.timeoutMs + REST_MS;
   const { clock } = link;
-  if (!dryRun) await awaitStart(link, snapshot, { pool, to, from: host.id });
-  const isAnyUntried = snapshot.hosts.some(
-    ({ host: { id } }) => poolEntryAt(snapshot, id, pool)?.untried !== undefined,
-  );
+  const present = dryRun ? snapshot : await awaitStart(link, snapshot, { pool, to, from: host.id });
+  const isAnyUntried = present.hosts.some(({ host: { id } }) => poolEntryAt(present, id, pool)?.untried !== undefined);
   if (!dryRun && isAnyUntried && ignoresEntries(report.version)) {
     const successor = to ?? (await link.send("handover", node, { ...body, dryRun: true }, timeoutMs)).successor;
-    requireTried(snapshot, { pool, to }, successor);
+    requireTried(present, { pool, to }, successor);
   }
   const beganMs = clock.monotonicMs();
   const epoch = poolEntryIn(report, pool)?.fence?.epoch ?? 0;
@@ -145,19 +143,24 @@ export function requireTried(
     throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: `${successor}: ${untried}` });
 }
 
-/** Waits while the next host is starting; without a name, while no other host has opened the pool. */
+/**
+ * Waits while the next host is starting, which includes the trial of its new schema entries. Without a name it waits
+ * while no other host has done that. Returns the last look at the hosts.
+ */
 async function awaitStart(
   link: ClusterClient,
   first: ClusterSnapshot,
   { pool, to, from }: Pick<PoolHandover, "pool" | "to"> & { readonly from: NodeId },
-): Promise<void> {
+): Promise<ClusterSnapshot> {
   const endMs = link.clock.monotonicMs() + START_MS;
-  for (let snapshot = first; link.clock.monotonicMs() < endMs; snapshot = await link.snapshot()) {
+  const isStarting = (report: HostReport): boolean =>
+    poolEntryIn(report, pool)?.untried?.startsWith(STILL_TRIES) ?? isOpening(report, pool);
+  const hasStarted = (report: HostReport): boolean => poolEntryIn(report, pool) !== null && !isStarting(report);
+  for (let snapshot = first; ; snapshot = await link.snapshot()) {
     const next = snapshot.hosts.flatMap(({ host: { id }, report }) =>
       report !== null && (to === null ? id !== from : id === to) ? [report] : [],
     );
-    const isStarting = next.some((report) => isOpening(report, pool));
-    if (!isStarting || next.some((report) => poolEntryIn(report, pool) !== null)) return;
+    if (!next.some(isStarting) || next.some(hasStarted) || link.clock.monotonicMs() >= endMs) return snapshot;
     await sleep(link.clock, LOOK_MS);
   }
 }

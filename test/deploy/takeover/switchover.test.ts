@@ -43,7 +43,10 @@ test.each([[["--to", "host-b"]], [[]]])(
   "switchover %j refuses what its dry run refuses, before an older primary steps down",
   async (args) => {
     nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], untried: "it still tries schema entry long" });
-    expect((await switchover(...args)).err).toContain("host-b: it still tries schema entry long");
+    // The minute for which the command waits passes quickly, and each question keeps its time limit.
+    const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() * 100 };
+    const { err } = await nodes.run(["switchover", ...args], undefined, clock);
+    expect(err).toContain("host-b: it still tries schema entry long");
     expect(nodes.toldOf("handover").filter(({ body }) => !body.dryRun)).toEqual([]);
   },
 );
@@ -159,6 +162,19 @@ test("switchover waits for a host that has just started", async () => {
   setTimeout(() => nodes.reports.set("host-b", known!), 700);
   expect((await switchover("--to", "host-b")).out).toContain("host-b serves pool main in epoch 2");
   expect(nodes.reports.get("host-b")).toMatchObject({ pools: [{ pool: "main" }] });
+});
+
+test.each([[["--to", "host-b"]], [[]]])("switchover %j waits for the trial of a new schema entry", async (args) => {
+  const known = nodes.reports.get("host-b")!;
+  for (const host of ["host-b", "host-c"])
+    nodes.report(host, { ...known.pools[0], untried: "it still tries schema entry c4 on a copy of its state" });
+  const after: typeof systemClock.after = (delayMs, run) => {
+    // The trial ends when the command pauses between two looks.
+    if (delayMs === 500) nodes.reports.set("host-b", known);
+    return systemClock.after(delayMs, run);
+  };
+  const { out } = await nodes.run(["switchover", ...args], undefined, { ...systemClock, after });
+  expect(out).toContain("host-b serves pool main in epoch 2");
 });
 
 test("switchover reports a refused handover if no host works on it", async () => {
