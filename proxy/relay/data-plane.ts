@@ -43,6 +43,7 @@ import {
   formatLocalResponse,
   rejectionResponse,
   type LocalResponse,
+  noRouteDetails,
 } from "./request/problem-response.ts";
 import { RelayMetrics } from "./request/relay-metrics.ts";
 import { StreamLimit } from "./client/stream-limit.ts";
@@ -293,7 +294,7 @@ export class DataPlane implements Traffic, Plane {
       this.#relayFor(head, addressed) ??
       (this.#isEarly ? [...this.#relays.values()].find(({ exported }) => exported === null) : undefined);
     if (relay !== undefined) return { type: "found", relay };
-    return { type: "answered", answer: errorResponse("HS_NO_ROUTE", { target: target.path }, requestId) };
+    return { type: "answered", answer: errorResponse("HS_NO_ROUTE", noRouteDetails(target), requestId) };
   }
 
   #accept(socket: Socket, announced: AnnouncedClient | null, isPlain: boolean): ManagedConnection {

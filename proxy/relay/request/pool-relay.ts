@@ -13,6 +13,7 @@ import type { AccessEntry } from "./access-entry.ts";
 import { AnswerWatch } from "./answer-watch.ts";
 import { InFlightRequests, type InFlightRequest } from "./in-flight-requests.ts";
 import { PoolGate } from "./park-requests.ts";
+import { noRouteDetails } from "./problem-response.ts";
 import { ByteBudget } from "../upstream/byte-budget.ts";
 import type { RelayMetrics } from "./relay-metrics.ts";
 import type { UpgradeUpstream } from "../upstream/upgrade-upstream.ts";
@@ -110,7 +111,7 @@ export class PoolRelay {
 
   /** Returns what the client of a failed request learns. */
   detailsOf(code: ErrorCode, { target }: RequestHead, effect: "possible" | "none"): ErrorDetails {
-    if (code === "HS_NO_ROUTE") return { target: target.path };
+    if (code === "HS_NO_ROUTE") return noRouteDetails(target);
     const waitMs = Math.min(this.config.park.waitMs, this.#graceMs);
     return { pool: this.config.id, waitMs, effect, ...this.#exported };
   }

@@ -3,6 +3,7 @@
  * search the log for it.
  */
 import { HotspareError, type ErrorCode, type ErrorDetails } from "../../../shared/errors.ts";
+import type { RequestTarget } from "../../http1/request-target.ts";
 import { makeProblem, problemOf, PROBLEM_TYPE, type Problem } from "../../../shared/wire/problem.ts";
 
 const RETRY_AFTER_S = 1;
@@ -16,11 +17,19 @@ export interface LocalResponse {
 
 /** Returns the response for an error code. Omits `Retry-After` for an exported pool, because people decide when it returns. */
 export function errorResponse(code: ErrorCode, details: ErrorDetails, requestId: string): LocalResponse {
-  const response = responseOf(problemOf(new HotspareError(code, details)), requestId);
+  const { target, host } = details;
+  // A route may have the path, and be for another name.
+  const message = code === "HS_NO_ROUTE" && host ? `No pool has a route for ${target} at the host name ${host}` : null;
+  const response = responseOf(problemOf(new HotspareError(code, details, message ? { message } : {})), requestId);
   if (code !== "HS_POOL_EXPORTED") return response;
   const { "retry-after": _, ...fields } = response.fields;
   return { ...response, fields };
 }
+
+export const noRouteDetails = ({ path, authority }: RequestTarget): ErrorDetails => ({
+  target: path,
+  ...(authority !== null && { host: authority }),
+});
 
 /** Returns the response for a request that was rejected before it reached a pool. */
 export const rejectionResponse = (status: number, reason: string, requestId: string): LocalResponse =>

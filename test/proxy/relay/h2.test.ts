@@ -226,7 +226,11 @@ describe("a request that the proxy answers itself", () => {
     await start({ routes: [{ host: null, path: "/mine" }] });
     const { status, headers, body } = await askH2(session, { ":path": "/other" });
     expect([status, headers["content-type"]]).toEqual([404, "application/problem+json"]);
-    expect(JSON.parse(body)).toMatchObject({ code: "HS_NO_ROUTE" });
+    expect(JSON.parse(body)).toMatchObject({
+      code: "HS_NO_ROUTE",
+      detail: expect.stringMatching(/^No pool has a route for \/other at the host name \S+:\d+$/),
+      details: { target: "/other", host: expect.stringMatching(/:\d+$/) },
+    });
     expect(await askH2(session, { ":path": "/other", ":method": "HEAD" })).toMatchObject({
       status: 404,
       body: "",
