@@ -39,13 +39,13 @@ export function poolTrouble(
   if (view.state === "waiting" && (opinion === "waiting" || isKept))
     return awaitedHost(view, state, nowMs, rules, { able, kept });
   if (incident === null || (view.state === "serving" && !isAccused)) return null;
-  if (kept !== null && view.state === "serving") return { text: `${incident.cause}. ${kept}`, awaits: null };
+  const cause = causeText(incident.cause, "its host");
+  if (kept !== null && view.state === "serving") return { text: `${cause}. ${kept}`, awaits: null };
   const standbyVotes = view.standbyVotes.filter(({ receivedMs }) => nowMs - receivedMs < rules.settings.voteFreshMs);
   if (view.state === "waiting" && fence !== null && worksElsewhere({ incident, standbyVotes }))
     return { text: `${fence.owner} ${STILL_WORKS}`, awaits: null };
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
-  const cause = incident.cause.startsWith("not serving: ") ? causeText(incident.cause, "its host") : incident.cause;
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
   const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view, state)}` : "";
   const lacks = able ? "which is enough for a takeover" : "but no host can take over now";

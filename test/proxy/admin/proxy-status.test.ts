@@ -153,7 +153,9 @@ test("the status shows a problem of a primary that refuses writes, although it s
 
 test("the status does not blame a new primary for the loss of the old one", () => {
   const world = new World().atWork().dead(A);
-  expect(statusOf(world, RULES)(world.nowMs).pools[0]?.trouble).toMatch(/^refused: /);
+  expect(statusOf(world, RULES)(world.nowMs).pools[0]?.trouble).toMatch(
+    /^its host refuses connections, so its process has ended: /,
+  );
   world.after(100).heard(B, primary(B, 2, { quarantined: "its clock is 9 s ahead" }));
   expect(statusOf(world, RULES)(world.nowMs).pools[0]?.trouble).toMatch(/^clock: /);
   world.after(100).heard(B, primary(B, 2));

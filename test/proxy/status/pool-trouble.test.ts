@@ -85,6 +85,11 @@ test("the status names the missing host, and no missing votes, where enough prox
   expect(statusOf(world).pools[0]?.trouble).toMatch(/1 proxy agrees, but no host can take over now/);
 });
 
+test("the status says that the host refuses connections, so that nobody thinks the takeover was refused", () => {
+  const world = new World().atWork().dead(A).after(100);
+  expect(statusOf(world).pools[0]?.trouble).toMatch(/^its host refuses connections, so its process has ended: 1 proxy/);
+});
+
 test("the status says in words that the host of a pool answers, but does not serve it", () => {
   const world = new World().atWork();
   for (let at = 0; at < 12_000; at += 250) {
