@@ -157,7 +157,7 @@ test("the status does not blame a new primary for the loss of the old one", () =
     /^its host refuses connections, so its process has ended: /,
   );
   world.after(100).heard(B, primary(B, 2, { quarantined: "its clock is 9 s ahead" }));
-  expect(statusOf(world, RULES)(world.nowMs).pools[0]?.trouble).toMatch(/^clock: /);
+  expect(statusOf(world, RULES)(world.nowMs).pools[0]?.trouble).toMatch(/^its host has a wrong clock: /);
   world.after(100).heard(B, primary(B, 2));
   expect(statusOf(world, RULES)(world.nowMs).pools[0]).toMatchObject({ state: "serving", trouble: null });
 });
