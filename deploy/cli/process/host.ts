@@ -8,7 +8,7 @@ import { runHost } from "../../../host/main.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 import { nodeConfig } from "./node-config.ts";
 import { prepareHost } from "./prepare-host.ts";
-import { stopWithParent, WAITS_FOR_PARENT } from "./stop-with-parent.ts";
+import { OUTDATED_EXIT, stopWithParent, WAITS_FOR_PARENT } from "./stop-with-parent.ts";
 import { runStandalone, type StandaloneChoice } from "./run-standalone.ts";
 import { readChecked } from "../terminal/option-values.ts";
 
@@ -54,8 +54,10 @@ async function runConfigured(
   if (id === undefined) throw misused("host needs --id, or --standalone");
   if ((app ?? data ?? listen ?? trust ?? worker ?? workers) !== undefined)
     throw misused("--app, --data, --listen, --trust, --worker and --workers are for --standalone");
-  if (context.env[WAITS_FOR_PARENT] === "1")
-    await Promise.all([once(process.stdin, "data"), prepareHost(config, context.env)]);
+  if (context.env[WAITS_FOR_PARENT] === "1") {
+    const [, isOutdated] = await Promise.all([once(process.stdin, "data"), prepareHost(config, context.env)]);
+    if (isOutdated()) process.exit(OUTDATED_EXIT);
+  }
   return await runHost(await nodeConfig(config, context), parseNodeId(id));
 }
 

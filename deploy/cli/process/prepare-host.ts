@@ -1,13 +1,16 @@
 /** What a host can do before `hotspare up --watch` lets it begin. None of it depends on the code that is being edited. */
 import { registerHooks } from "node:module";
+import { isAbsolute } from "node:path";
 import Fastify from "fastify";
 import { CONTROL_THREAD } from "../../../host/control/control.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import { prepareThread } from "../../../shared/runtime/threads/spare-threads.ts";
 import { VAULT_THREAD } from "../../../shared/vault/open/threaded-vault.ts";
+import { preloadPackages } from "./preload-packages.ts";
 
-export async function prepareHost(file: string, env: Env): Promise<void> {
+/** Returns a function that says whether this process has loaded packages that were replaced since. */
+export async function prepareHost(file: string, env: Env): Promise<() => boolean> {
   prepareThread(CONTROL_THREAD);
   prepareThread(VAULT_THREAD);
   await loadTypeScript();
@@ -17,10 +20,18 @@ export async function prepareHost(file: string, env: Env): Promise<void> {
     .close();
   // Each application imports it.
   await import("../../../host/api/public.ts");
+  const app = appOfMainThread(file, env);
+  return app === null ? () => false : await preloadPackages(app);
+}
+
+/** Several pools run in threads, each of which loads its own modules. */
+function appOfMainThread(file: string, env: Env): string | null {
   try {
-    loadConfig(file, env);
+    const [only, other] = loadConfig(file, env).pools;
+    return only !== undefined && other === undefined && only.run === null && isAbsolute(only.app) ? only.app : null;
   } catch {
     // The host reads the file again when it begins, and then says what is wrong.
+    return null;
   }
 }
 

@@ -11,6 +11,9 @@ export const PARENT_PIPE = "HOTSPARE_PARENT_PIPE";
 /** With `1` a host begins only when a line arrives on that pipe. */
 export const WAITS_FOR_PARENT = "HOTSPARE_WAITS_FOR_PARENT";
 
+/** Such a host ends with this code if it has loaded packages that were replaced while it waited. No error has it. */
+export const OUTDATED_EXIT = 79;
+
 /** More than a host or a proxy needs to stop in order. */
 const STOP_WAIT_MS = 20_000;
 

@@ -12,7 +12,7 @@ import type { Cancel, Clock } from "../../../shared/clock.ts";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { ownCompileCache } from "../../../shared/runtime/compile-cache.ts";
 import { RestartBackoff, type BackoffOptions } from "../../../shared/runtime/supervised-process.ts";
-import { PARENT_PIPE, WAITS_FOR_PARENT } from "../process/stop-with-parent.ts";
+import { OUTDATED_EXIT, PARENT_PIPE, WAITS_FOR_PARENT } from "../process/stop-with-parent.ts";
 import { LogTail } from "./log-tail.ts";
 import { pauseProcess, type PausedProcess } from "./paused-process.ts";
 
@@ -99,7 +99,7 @@ export class LocalNode {
     return this.#paused !== null;
   }
 
-  /** Lets the next process load Hotspare in advance, which is half of its start. It reads neither configuration nor application yet. */
+  /** Lets the next process load Hotspare and packages in advance, which is most of its start. It runs no code of the application yet. */
   prepare(): void {
     if (this.#next !== null || this.#stopping || !existsSync(this.log)) return;
     const next = (this.#next = this.#spawn({ [WAITS_FOR_PARENT]: "1" }));
@@ -131,7 +131,9 @@ export class LocalNode {
         if (this.#child !== child) return;
         this.#child = null;
         resolve();
-        this.#noteEnd(how, code);
+        const isOutdated = child === prepared && code === OUTDATED_EXIT;
+        if (isOutdated && !this.#stopping && !this.isLeaving) this.start(false);
+        else this.#noteEnd(how, code);
       };
       child.once("error", (error) => end(`could not be started: ${error.message}`, null));
       child.once("exit", (code, signal) =>

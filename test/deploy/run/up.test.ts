@@ -1,6 +1,15 @@
 /** `hotspare up` as real processes: the first minute of a new user, and a clean end. */
 import { spawn } from "node:child_process";
-import { appendFileSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -239,6 +248,47 @@ test("up --watch starts changed code without a failed request, and names the lin
       message: expect.stringContaining(`runs already. Open http://127.0.0.1:${port + 10}.`),
     },
   });
+});
+
+test("up --watch loads packages without side effects in advance, and never serves with a replaced one", async () => {
+  const [app, loads] = [join(base, "app.mjs"), join(base, "loads")];
+  const install = (name: string, version: number, manifest: object): void => {
+    const folder = join(base, "node_modules", name);
+    mkdirSync(folder, { recursive: true });
+    const note = `appendFileSync(${JSON.stringify(loads)}, "${name} " + process.pid + "\\n")`;
+    const code = `import { appendFileSync } from "node:fs";\n${note};\nexport default ${version};\n`;
+    writeFileSync(join(folder, "index.js"), code);
+    writeFileSync(join(folder, "package.json"), JSON.stringify({ type: "module", main: "index.js", ...manifest }));
+  };
+  const write = (text: string): void => {
+    const route = `app.get("/", async () => ({ text: "${text}", pure, pid: process.pid }))`;
+    writeFileSync(app, `import "loud";\nimport pure from "pure";\nexport default async (app) => void ${route};\n`);
+  };
+  const loadersOf = (name: string): readonly string[] =>
+    readFileSync(loads, "utf8")
+      .split("\n")
+      .flatMap((line) => (line.startsWith(name) ? line.slice(name.length + 1) : []));
+  const waiting = (): string | undefined => loadersOf("pure").find((pid) => !loadersOf("loud").includes(pid));
+  const answerAfter = async (text: string): Promise<unknown> => {
+    const ask = async () => (await (await fetch(url("/"))).json()) as { readonly text: string };
+    write(text);
+    await until(async () => (await ask()).text === text);
+    return await ask();
+  };
+  install("loud", 1, {});
+  install("pure", 1, { sideEffects: false });
+  write("one");
+  const up = startUp("--port", String(port), "--app", app, "--watch");
+  await up.ready();
+
+  await until(() => waiting() !== undefined);
+  const pid = Number(waiting());
+  expect(await answerAfter("two")).toEqual({ text: "two", pure: 1, pid });
+
+  await until(() => waiting() !== undefined);
+  install("pure", 2, { sideEffects: false });
+  expect(await answerAfter("three")).toMatchObject({ pure: 2 });
+  expect(up.says(/ended with exit code/)).toBe(false);
 });
 
 test("up --watch replaces a host in an endless loop when the code is repaired", async () => {
