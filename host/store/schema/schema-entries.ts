@@ -88,7 +88,9 @@ function refuseChange(id: string, hash: string, position: number, entries: reado
     throw new HotspareError("HS_SCHEMA_UNKNOWN", { id, solution });
   }
   if (entries[position] !== found) {
-    throw refused(id, `it ran as number ${position + 1}; new entries go to the end, old ones keep their order`);
+    const other = entries[position];
+    const there = other === undefined ? "" : `, and now the entry ${other.id} stands there`;
+    throw refused(id, `it ran as number ${position + 1}${there}; new entries go to the end, old ones keep their order`);
   }
   const name = `sha256:${hash.slice(0, NAME_LETTERS)}`;
   if (![found.sql, ...(found.replaces ?? [])].some((sql) => sql === name || sha256(sql) === hash)) {

@@ -120,7 +120,11 @@ describe("the schema's entries", () => {
 
   it.each([
     ["moved", [B, A], "order"],
-    ["put before old ones", [entry("new", "select 1"), A, B], "order"],
+    [
+      "put before old ones",
+      [entry("new", "select 1"), A, B],
+      "number 1, and now the entry new stands there; new entries go to the end",
+    ],
     ["edited", [A, entry("b", `${B.sql} `)], "changed"],
     ["given twice", [A, B, A], "two entries"],
     ["without an id", [A, B, entry("", "select 1")], "needs an id"],
