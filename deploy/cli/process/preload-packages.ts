@@ -9,7 +9,7 @@ import { join, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import { linesIn } from "../../../shared/local-files.ts";
 import { parseJson } from "../../../shared/versioned-json.ts";
-import { importedFiles } from "../run/watch/imported-files.ts";
+import { importedFiles } from "./imported-files.ts";
 
 interface PackageImport {
   readonly specifier: string;

@@ -7,7 +7,7 @@ import { sha256 } from "../../../../shared/hash.ts";
 import { linesIn } from "../../../../shared/local-files.ts";
 import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
-import { importedFiles, onlyReads } from "./imported-files.ts";
+import { importedFiles, onlyReads } from "../../process/imported-files.ts";
 
 /** Files that a program runs. It may write others itself, which must not start it anew. */
 const CODE = new Set([

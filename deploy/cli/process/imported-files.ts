@@ -1,7 +1,7 @@
 /** Finds the files that an application loads, by the text of its modules. */
 import { existsSync } from "node:fs";
 import { basename, dirname, resolve } from "node:path";
-import { linesIn } from "../../../../shared/local-files.ts";
+import { linesIn } from "../../../shared/local-files.ts";
 
 const MODULE = /\.[cm]?[jt]s$/;
 const IMPORT = /\b(from|import|require|URL)[\s(]*["'](\.\.?\/[^"'\n]*)["']/g;
