@@ -1,7 +1,7 @@
 /**
  * Loads packages of an application before the application, while a host waits for `hotspare up --watch`. They take most
- * of the time of its start. The order of imports must not matter, so only plugins of Fastify and packages that declare
- * `"sideEffects": false` are loaded.
+ * of the time of its start. The order of imports must not matter, so only plugins of Fastify, zod, and packages that
+ * declare `"sideEffects": false` are loaded.
  */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { createRequire, registerHooks } from "node:module";
@@ -19,6 +19,8 @@ interface PackageImport {
 
 const IMPORT = /\b(?:from|import)[\s(]*["']((?:@[\w.-]+\/)?\w[\w.-]*(?:\/[\w./-]+)?)["']/g;
 const NAME = /^(?:@[^/]+\/)?[^/]+/;
+/** Their import has no side effects, but they do not declare that for all of their files. */
+const KNOWN = /^(?:@fastify\/|zod$)/;
 const MAX_IMPORTS = 100;
 /** Marks the imports of this module, which resolve as if they stood in a file of the application. */
 const MARK = "hotspare-preload:";
@@ -64,7 +66,7 @@ function hasNoEffects({ specifier }: PackageImport, folder: string): boolean {
     return false; // npm is replacing it.
   }
   const manifest = parseJson(linesIn(join(folder, "package.json")).join("\n")) as { sideEffects?: unknown } | null;
-  return specifier.startsWith("@fastify/") || manifest?.sideEffects === false;
+  return KNOWN.test(specifier) || manifest?.sideEffects === false;
 }
 
 function changedMs(path: string): number | null {
