@@ -50,7 +50,9 @@ export function memberFindings({ members, self }: JudgedView): readonly Finding[
         lines: [warning("members", text, mend, { follows, states: fullMembers(members).map(trouble.disk) })],
       },
     ];
-  const line = passingError("members", text, mend, { follows, states: isUnknown ? [] : [trouble.vault] });
+  // A second member that votes is enough.
+  const links = { follows, endsWithOne: true, states: isUnknown ? [] : [trouble.vault] };
+  const line = passingError("members", text, mend, links);
   return [{ ...finding, tone: "bad", lines: [line] }];
 }
 

@@ -214,13 +214,14 @@ function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, he
     const start = silent.map(startOf).join(" and ");
     // An empty folder in the place of an intact disk would throw a good copy away.
     const lost = 'Only a disk that is really lost is replaced: see docs/vault.md, "Replacing a disk"';
+    const disks = silent.every(isLate) ? "look whether their disks hang (dmesg). If not, " : "";
     // One machine without a way to all others is more likely than several that are gone at once.
     if (
       isLost &&
       silent.length > 1 &&
       silent.every(({ problem }) => [NO_WAY, LATE].some((form) => form.test(problem ?? "")))
     )
-      return `check the network of ${here} first: none of them can be reached from it. If it works, ${start}`;
+      return `check the network of ${here} first: none of them can be reached from it. If it works, ${disks}${start}`;
     if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
     const units = silent.map(({ id }) => `hotspare-member@${id}`).join(", or ");
     const log = `${start}; ${silent.length === 1 ? "its log says" : "their logs say"} what is wrong, such as a full or read-only disk. Under systemd use systemctl restart ${units}`;

@@ -59,6 +59,21 @@ describe("the doctor, about a host that stands still", () => {
     ]);
   });
 
+  it("names both disks before the network if two hang, and their pools run in threads", () => {
+    const late = { problem: "no welcome within 3000 ms" };
+    const members = [member("host-a", "silent", late), member("host-b", "silent", late), member("proxy-1")];
+    const hosts = facts().hosts.map((one) => ({
+      ...one,
+      report: { ...one.report!, pools: one.report!.pools.map((pool) => ({ ...pool, tickAgeMs: 20_000 })) },
+    }));
+    const roots = diagnose(facts({ hosts, members })).filter(({ level, cause }) => level !== "ok" && cause === null);
+    expect(roots.map(({ text }) => text.split(":")[0])).toEqual([
+      "the disk of host-a seems to hang",
+      "the disk of host-b seems to hang",
+    ]);
+    expect(memberFindings(facts({ members }))[0]?.mend).toContain("look whether their disks hang");
+  });
+
   it("does not blame the disk if its member has ended", () => {
     expect(causes("connect ECONNREFUSED")).toEqual([
       expect.stringMatching(/^2 of 3 members of the vault vote/),

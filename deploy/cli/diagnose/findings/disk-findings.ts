@@ -51,7 +51,7 @@ export const diskFindings = ({ config, disks, hosts, members }: DoctorFacts): re
 
 /** The host still answers, so its machine runs. A loop in the application would not hold up the member. */
 function hangingDisk({ host: { id }, report }: HostFacts, members: DoctorFacts["members"]): readonly FindingLine[] {
-  const ageMs = report?.mainTickAgeMs ?? 0;
+  const ageMs = Math.max(report?.mainTickAgeMs ?? 0, ...(report?.pools ?? []).map(({ tickAgeMs }) => tickAgeMs ?? 0));
   if (ageMs < HANGS_MS || !members.some((member) => member.id === id && isLate(member))) return [];
   const text = `the disk of ${id} seems to hang: that host has stood still for ${Math.round(ageMs / 1000)} s, and its member does not answer`;
   const mend =

@@ -191,7 +191,9 @@ function poolStalled(host: string, entry: PoolReport, advice: string): readonly 
   const hang = hangProblemOf(entry, STALLED_MS);
   if (hang === null) return [];
   const states = [trouble.hung(host, entry.pool)];
-  return [warning(SUBJECT, `pool ${entry.pool} on ${host}: ${hang}`, advice, { states })];
+  return [
+    warning(SUBJECT, `pool ${entry.pool} on ${host}: ${hang}`, advice, { states, follows: [[trouble.hungDisk(host)]] }),
+  ];
 }
 
 function leftAlone(facts: DoctorFacts): readonly FindingLine[] {
