@@ -11,11 +11,12 @@ type Decided = Pick<PoolStatus, "id" | "primary" | "exported" | "alone">;
 export function roleText(host: Placed, pools: readonly Decided[], hasOtherConfig: boolean): string | null {
   const text = openRoles(host, pools);
   const { roles, offline = null } = host;
-  if (text === null || roles === undefined || offline !== null) return text;
+  if (roles === undefined || offline !== null) return text;
   // A host reports a pool only when it begins to open it. Somebody who restarts one host after the other waits for the last one.
   const closed = pools.filter((pool) => !Object.hasOwn(roles, pool.id) && !isKeptOut(pool));
   const state = hasOtherConfig ? "not open, or not in its configuration" : "not open yet";
-  return closed.length === 0 ? text : `${text}; ${closed.length} of ${pools.length} pools ${state}`;
+  if (closed.length === 0) return text;
+  return `${text === null ? "" : `${text}; `}${closed.length} of ${pools.length} pools ${state}`;
 }
 
 function openRoles({ id, role, roles = {}, offline }: Placed, pools: readonly Decided[]): string | null {

@@ -691,6 +691,12 @@ describe("status", () => {
     expect(out).toMatch(/^host-1 +up +standby; 2 of 3 pools not open yet /m);
   });
 
+  test("says so, too, if it has opened none yet", async () => {
+    const { hosts } = view() as { readonly hosts: readonly object[] };
+    const { out } = await status(configOf([await proxy({}, { hosts: [{ ...hosts[0], role: null, roles: {} }] })], [1]));
+    expect(out).toMatch(/^host-1 +up +1 of 1 pools not open yet /m);
+  });
+
   test("does not promise that a host with another configuration will open a pool", async () => {
     const { hosts } = view() as { readonly hosts: readonly object[] };
     const lacking = [{ ...hosts[0], role: "standby", roles: { other: "standby" } }];
