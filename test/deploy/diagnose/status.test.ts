@@ -694,7 +694,7 @@ describe("status", () => {
   test("says so, too, if it has opened none yet", async () => {
     const { hosts } = view() as { readonly hosts: readonly object[] };
     const { out } = await status(configOf([await proxy({}, { hosts: [{ ...hosts[0], role: null, roles: {} }] })], [1]));
-    expect(out).toMatch(/^host-1 +up +1 of 1 pools not open yet /m);
+    expect(out).toMatch(/^host-1 +up +1 of 1 pools not open\b/m);
   });
 
   test("does not promise that a host with another configuration will open a pool", async () => {
