@@ -487,6 +487,12 @@ const rows: readonly Row[] = [
     /does not answer: this machine is overloaded, with a load of 40 on 2 cores$/,
   ],
   [
+    "a process that waits for its disk, which raises the load",
+    late({ processes: [{ node: "host-b", uid: 850, pid: 42, state: "D" }], load: 40, cores: 2 }),
+    "error",
+    /does not answer: its process 42 runs, and hangs$/,
+  ],
+  [
     "a process that hangs on a quiet machine",
     late({ processes: [{ node: "host-b", uid: 850, pid: 42, state: "D" }], load: 1, cores: 2 }),
     "error",

@@ -235,7 +235,8 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
   const again = `If it still does not answer, restart ${id}`;
   if (state === "T" || state === "t")
     return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
-  if (machine !== null && machine.load > BUSY * machine.cores) {
+  // Each process that waits for a disk counts for the load.
+  if (state !== "D" && machine !== null && machine.load > BUSY * machine.cores) {
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
     // A process that this user cannot inspect could be stopped, whatever the load is.
     const ofNode =
@@ -244,7 +245,7 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
         : `${id} needs nothing`;
     return found(
       `this machine is overloaded, with a load of ${load}`,
-      `find out what keeps the machine busy (top), and stop or move it. ${ofNode}. If it is Hotspare itself, and pools keep moving, ${fewerMoves(health)}`,
+      `find out what keeps the machine busy (top), and stop or move it. Waiting for a disk that hangs raises the load, too: see dmesg. ${ofNode}. If it is Hotspare itself, and pools keep moving, ${fewerMoves(health)}`,
     );
   }
   if (isEntering) return found("it runs a schema entry, so it is probably busy", awaitEntry(id));
