@@ -11,6 +11,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { overwritePages, type NewPages } from "../../../../host/program/data/overwrite-pages.ts";
 import { isLocked, WriteAheadLog, type LogPlace } from "../../../../host/program/data/write-ahead-log.ts";
+import { until } from "../../../until.ts";
 
 const PAGE = 4096;
 const ROUNDS = 20;
@@ -136,6 +137,8 @@ async function besideMigration<T>(work: () => T): Promise<T> {
 
 test("a host that opens a database does not undo the version that the program raises meanwhile", async () => {
   const log = await besideMigration(() => new WriteAheadLog(live));
+  // The host needs no lock if the commit has begun to fill the log, so that commit may not have ended yet.
+  await until(() => programs.every(({ exitCode }) => exitCode === 0));
   const connection = new DatabaseSync(live);
   expect(connection.prepare("pragma user_version").get()).toEqual({ user_version: 7 });
   connection.close();
