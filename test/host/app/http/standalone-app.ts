@@ -58,7 +58,8 @@ export async function startStandaloneApp(
     vault: () => vault,
     listing: vault,
     folder: join(folder, "spool"),
-    graceMs: () => 1000,
+    // Tests send the same contents again, and get HS_FILE_EXPIRED if the grace of a deleted one ends just then.
+    graceMs: () => 3_600_000,
     onSyncFailure: fatal,
     clock: systemClock,
     random: systemRandom,
