@@ -135,15 +135,15 @@ export function removePartReferences(db: Db, whole: string, logTimeMs: number): 
   for (const { part } of parts) removeReference(db, hex(part), logTimeMs);
 }
 
-/**
- * Deletes at most `limit` contents that have been unreferenced since `beforeMs`. Returns the objects that may be
- * removed from the vault.
- */
-export function deleteUnreferenced(db: Db, beforeMs: number, limit: number): readonly ContentObject[] {
-  const rows = db
-    .prepare("select sha256, bytes, epoch, number, idle_since_ms from file_contents where idle_since_ms <= ? limit ?")
-    .all(beforeMs, limit);
-  return rows.flatMap((row) => {
+/** Selects the contents that have been unreferenced since `beforeMs`, except those that a request still needs. */
+export interface Expiry {
+  readonly beforeMs: number;
+  readonly except: readonly Sha256[];
+}
+
+/** Deletes at most `limit` expired contents. Returns the objects that may be removed from the vault. */
+export function deleteUnreferenced(db: Db, expiry: Expiry, limit: number): readonly ContentObject[] {
+  return listExpired(db, expiry, limit).flatMap((row) => {
     const sha256 = hex(row["sha256"]);
     const object = objectOf(sha256, row);
     // The parts have been unreferenced as long as the whole, unless others use them.
@@ -153,8 +153,15 @@ export function deleteUnreferenced(db: Db, beforeMs: number, limit: number): rea
   });
 }
 
-export const hasUnreferenced = (db: Db, beforeMs: number): boolean =>
-  db.prepare("select 1 from file_contents where idle_since_ms <= ? limit 1").get(beforeMs) !== undefined;
+export const hasUnreferenced = (db: Db, expiry: Expiry): boolean => listExpired(db, expiry, 1).length > 0;
+
+const listExpired = (db: Db, { beforeMs, except }: Expiry, limit: number): readonly Row[] =>
+  db
+    .prepare(
+      `select sha256, bytes, epoch, number, idle_since_ms from file_contents
+       where idle_since_ms <= ? and sha256 not in (select unhex(value) from json_each(?)) limit ?`,
+    )
+    .all(beforeMs, JSON.stringify(except), limit);
 
 /** Returns whether the state names exactly this object. */
 export function hasObject(db: Db, { sha256, epoch: of, number }: ContentObject): boolean {

@@ -14,7 +14,7 @@ import type { ContentObject } from "../../../shared/vault/layout.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 import { RepeatingTask } from "../../../shared/runtime/repeating-task.ts";
 import type { Commit } from "../../store/store.ts";
-import { deleteUnreferenced, hasUnreferenced, hasObject } from "./content-table.ts";
+import { deleteUnreferenced, hasUnreferenced, hasObject, type Expiry } from "./content-table.ts";
 import type { BlobStore } from "./blob-store.ts";
 import { termOf } from "./part-store.ts";
 import type { UnreferencedContents } from "./unreferenced-contents.ts";
@@ -82,23 +82,27 @@ export class FileCleaner {
    * has.
    */
   #forgetDue(db: Db, commit: Commit, given: readonly ContentObject[]): readonly ContentObject[] {
-    const { graceMs } = this.#options;
     for (const id of listAbandoned(db, commit.logTimeMs - UPLOAD_LIFE_MS, PORTION)) deleteUpload(db, commit, id);
     return [
       ...given.filter((object) => !hasObject(db, object)),
-      ...deleteUnreferenced(db, Math.floor(commit.logTimeMs - graceMs()), PORTION),
+      ...deleteUnreferenced(db, this.#expiry(commit.logTimeMs), PORTION),
     ];
   }
 
   async #hasDue(): Promise<boolean> {
-    const { access, graceMs } = this.#options;
+    const { access } = this.#options;
     const { logTimeMs } = access;
     return await access.read(
       { type: "local" },
       (db) =>
-        hasUnreferenced(db, Math.floor(logTimeMs - graceMs())) ||
+        hasUnreferenced(db, this.#expiry(logTimeMs)) ||
         listAbandoned(db, Math.floor(logTimeMs - UPLOAD_LIFE_MS), 1).length > 0,
     );
+  }
+
+  #expiry(logTimeMs: number): Expiry {
+    const { graceMs, unreferenced } = this.#options;
+    return { beforeMs: Math.floor(logTimeMs - graceMs()), except: unreferenced.awaited() };
   }
 
   /** Removes, once in each term, what earlier terms left behind. */

@@ -96,7 +96,15 @@ export class PoolFiles implements Files {
     this.watch.stop();
   }
 
-  async store(source: AsyncIterable<Uint8Array>, options: StoreOptions = {}): Promise<StoredContent> {
+  store(source: AsyncIterable<Uint8Array>, options: StoreOptions = {}): Promise<StoredContent> {
+    return this.#unreferenced.whileArriving((keep) => this.#store(source, options, keep));
+  }
+
+  async #store(
+    source: AsyncIterable<Uint8Array>,
+    options: StoreOptions,
+    keep: (part: Sha256) => void,
+  ): Promise<StoredContent> {
     const { maxBytes = MAX_FILE_BYTES, signal } = options;
     const whole = createHash("sha256");
     const cutting = {
@@ -109,7 +117,10 @@ export class PoolFiles implements Files {
     };
     const parts: StoredPart[] = [];
     try {
-      for await (const spool of splitStream(source, cutting)) parts.push(await this.#parts.store(spool));
+      for await (const spool of splitStream(source, cutting)) {
+        keep(spool.sha256);
+        parts.push(await this.#parts.store(spool));
+      }
     } catch (error) {
       this.refused.failed(error);
       await this.#parts.takeBack(parts);

@@ -133,10 +133,13 @@ export class PoolUploads implements Uploads {
     const received = from - (from % PART_BYTES) + spool.bytes;
     const isNew = received > from || (length === 0 && content === null);
     if (!isNew && length === upload.length) return upload;
-    const part = isNew ? await this.#options.parts.store(spool) : null;
-    const { state: hashState, sha256 } = hash.snapshot();
-    await this.#advance(upload.id, { from, received, length, part, hashState, sha256, pathOf });
-    return { ...upload, received, length, hashState };
+    return await this.#options.unreferenced.whileArriving(async (keep) => {
+      if (isNew) keep(spool.sha256);
+      const part = isNew ? await this.#options.parts.store(spool) : null;
+      const { state: hashState, sha256 } = hash.snapshot();
+      await this.#advance(upload.id, { from, received, length, part, hashState, sha256, pathOf });
+      return { ...upload, received, length, hashState };
+    });
   }
 
   async #advance(id: string, advance: UploadProgress): Promise<void> {

@@ -1,7 +1,10 @@
 /**
  * Contents that were stored during this term and may not have an entry yet. Their number is bounded: the oldest ones
  * are given up first, and then removed if no entry names them.
+ *
+ * A request writes no part that the state has already. It relies on that part, so the cleaner must keep it meanwhile.
  */
+import type { Sha256 } from "../../../shared/ids.ts";
 import type { ContentObject } from "../../../shared/vault/layout.ts";
 import type { DurableContent } from "./content-table.ts";
 
@@ -18,6 +21,25 @@ export class UnreferencedContents {
   readonly #contents = new Map<string, UnreferencedContent>();
   /** Objects whose content was stored a second time, or was given up during a write. */
   #duplicates: ContentObject[] = [];
+  /** Parts of the requests that still receive or write. */
+  readonly #arriving = new Set<readonly Sha256[]>();
+
+  /** Runs `receive`, and keeps each part that it names until it ends. */
+  async whileArriving<T>(receive: (keep: (part: Sha256) => void) => Promise<T>): Promise<T> {
+    const parts: Sha256[] = [];
+    this.#arriving.add(parts);
+    try {
+      return await receive((part) => void parts.push(part));
+    } finally {
+      this.#arriving.delete(parts);
+    }
+  }
+
+  /** Returns the parts that must stay in the state, even if their grace has ended. */
+  awaited(): readonly Sha256[] {
+    const stored = [...this.#contents.values()].flatMap(({ whole }) => whole.parts);
+    return [...[...this.#arriving].flat(), ...stored.flatMap(({ sha256, made }) => (made === null ? [sha256] : []))];
+  }
 
   add(whole: DurableContent, nowMs: number): void {
     const before = this.#contents.get(whole.sha256);

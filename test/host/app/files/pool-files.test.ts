@@ -254,6 +254,34 @@ describe("the cleaning of file contents", () => {
     expect((await pool.bytesOf("b"))?.equals(LARGE.subarray(0, PART_BYTES))).toBe(true);
   });
 
+  test.for([5, LARGE.length])(
+    "keeps a deleted content of %i bytes that was sent again, until its write",
+    async (size) => {
+      const bytes = LARGE.subarray(0, size);
+      await pool.store("a", bytes);
+      await pool.remove("a");
+      const content = await pool.files.store(streamOf(bytes));
+      await pool.pass(2 * GRACE_MS);
+      await pool.put("b", content);
+      expect((await pool.bytesOf("b"))?.equals(bytes)).toBe(true);
+      await pool.remove("b");
+      await pool.pass(CLEANED_MS);
+      expect(await pool.objects()).toEqual([]);
+    },
+  );
+
+  test("keeps the first parts of a deleted content while a slow client sends the rest again", async () => {
+    await pool.store("a", LARGE);
+    await pool.remove("a");
+    async function* slowly(): AsyncGenerator<Uint8Array> {
+      yield* streamOf(LARGE.subarray(0, PART_BYTES + 1));
+      await pool.pass(CLEANED_MS);
+      yield* streamOf(LARGE.subarray(PART_BYTES + 1));
+    }
+    await pool.put("b", await pool.files.store(slowly()));
+    expect((await pool.bytesOf("b"))?.equals(LARGE)).toBe(true);
+  });
+
   test("removes a content that was stored but never given a path, which cannot be used afterwards", async () => {
     const content = await pool.files.store(streamOf(text("x")));
     await pool.pass(CLEANED_MS);

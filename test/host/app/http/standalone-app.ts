@@ -58,8 +58,7 @@ export async function startStandaloneApp(
     vault: () => vault,
     listing: vault,
     folder: join(folder, "spool"),
-    // Tests send the same contents again, and get HS_FILE_EXPIRED if the grace of a deleted one ends just then.
-    graceMs: () => 3_600_000,
+    graceMs: () => 1000,
     onSyncFailure: fatal,
     clock: systemClock,
     random: systemRandom,
