@@ -8,7 +8,8 @@ export const Count = Type.Integer({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER
 export const Millis = Type.Number({ minimum: 0 });
 export const Version = Type.Integer({ minimum: 1, maximum: 65_535 });
 export const VersionRange = Type.Object({ min: Version, max: Version });
-export const Text = Type.String({ maxLength: 1024 });
+export const MAX_TEXT = 1024;
+export const Text = Type.String({ maxLength: MAX_TEXT });
 export const KeyId = Type.String({ pattern: "^[0-9a-f]{16}$" });
 export const KeyIds = Type.Array(KeyId, { maxItems: 16 });
 export const orNull = <T extends TSchema>(schema: T) => Type.Union([schema, Type.Null()]);

@@ -5,7 +5,8 @@
  * something to tell first claims the place (`claim.ts`). If it dies or fails, its claim ends, and another one tells. Only if it dies
  * after it has sent and before it has reported that, people are told twice.
  */
-import type { NoticeReport } from "../../../shared/wire/notice-report.ts";
+import { MAX_TEXT } from "../../../shared/wire/message-fields.ts";
+import { MAX_UNTOLD, type NoticeReport } from "../../../shared/wire/notice-report.ts";
 import { presentPeers, stepClaim } from "../gossip/claim.ts";
 import {
   entryOf,
@@ -115,8 +116,8 @@ export function look(
   nowMs: number,
 ): { readonly board: NoticeBoard; readonly messages: readonly NoticeMessage[] } {
   const { silent, living } = presentPeers(before.silent, peers, nowMs);
-  const learned = learn({ ...before, silent }, living, nowMs);
-  const observed = found === null ? lastingOf(before.matters) : observe(before.matters, found, doubts, nowMs);
+  const learned = learn({ ...before, silent, matters: inherit(before, living, nowMs) }, living, nowMs);
+  const observed = found === null ? lastingOf(learned.matters) : observe(learned.matters, found, doubts, nowMs);
   const count = (to: string, about: string): number => learned.told.get(keyOf(to, about))?.count ?? 0;
   const matters = new Map(
     [...observed].flatMap(([about, known]) => {
@@ -170,7 +171,9 @@ export function reportOf({ matters, told, lines }: NoticeBoard, nowMs: number): 
   const seen = [...matters].filter(
     ([about, matter]) => isThere(matter, nowMs) && (matter.due.size > 0 || open.has(about)),
   );
+  const untold = untoldOf({ matters, told });
   return {
+    ...(untold.length > 0 && { untold }),
     sees: seen.map(([about]) => about),
     told: [...told.values()].map(({ about, to, count }) => ({ about, to, count })),
     claims: [...lines].flatMap(([to, { claimedMs }]) => (claimedMs === null ? [] : [to])),
@@ -206,6 +209,28 @@ function learn(board: NoticeBoard, living: readonly NoticePeer[], nowMs: number)
     if (!line.isSending) lines.set(to, rested(line, nowMs));
   }
   return { ...board, told, lines };
+}
+
+function untoldOf({ matters, told }: Pick<NoticeBoard, "matters" | "told">): NonNullable<NoticeReport["untold"]> {
+  const untold = [...matters.values()].flatMap(({ notice: { about, headline, detail, lastsMs }, due }) => {
+    const to = [...due.keys()].filter((place) => !told.has(keyOf(place, about)));
+    return lastsMs > 0 || to.length === 0
+      ? []
+      : [{ about, headline: headline.slice(0, MAX_TEXT), detail: detail.slice(0, MAX_TEXT), to }];
+  });
+  return untold.slice(-MAX_UNTOLD);
+}
+
+/** Adds what happened before this proxy started. Later it could take for untold what it has told and forgotten. */
+function inherit({ matters, lookingMs }: NoticeBoard, living: readonly NoticePeer[], nowMs: number): Matters {
+  if (nowMs - lookingMs >= REMEMBER_MS) return matters;
+  const inherited = living
+    .flatMap(({ report }) => report?.untold ?? [])
+    .map(
+      ({ to, ...text }) =>
+        [text.about, hasHappened({ ...text, steps: [], isBad: false, lastsMs: 0 }, to, nowMs)] as const,
+    );
+  return new Map([...inherited, ...matters]);
 }
 
 function entriesFor(

@@ -353,3 +353,25 @@ it("a proxy that saw an outage later tells nothing of the pool that came back la
   site.run(4).found = [];
   expect(site.run(900).told).toEqual([BEGUN, OVER]);
 });
+
+describe("a takeover that could not be told yet", () => {
+  const ids = ["a", "b", "c"];
+
+  it("is told once, after all proxies have restarted one after the other", () => {
+    const site = new Site(...ids);
+    site.takes = false;
+    site.happen("takeover");
+    for (const id of ids) site.run(20).start(id);
+    site.run(20).takes = true;
+    expect(site.run(3600).told).toEqual(["passed: takeover"]);
+  });
+
+  it("is not told again by a proxy that restarts at any moment while another one tells it", () => {
+    for (let second = 1; second < 15; second += 1) {
+      const site = new Site(...ids);
+      site.happen("takeover");
+      site.run(second).start("c");
+      expect(site.run(3600).told).toEqual(["passed: takeover"]);
+    }
+  });
+});
