@@ -194,7 +194,10 @@ function note(told: Map<string, Told>, entry: Told): void {
 
 /** Takes over what others have told. What is over matters only to a proxy that knows of the matter. */
 function learn(board: NoticeBoard, living: readonly NoticePeer[], nowMs: number): NoticeBoard {
-  const kept = [...board.told].filter(([, { count, atMs }]) => isOpen(count) || nowMs - atMs < REMEMBER_MS);
+  // A matter stays while any place has not heard of it, and the other places must not hear of it again.
+  const kept = [...board.told].filter(
+    ([, { about, count, atMs }]) => isOpen(count) || nowMs - atMs < REMEMBER_MS || board.matters.has(about),
+  );
   const told = new Map(kept.slice(-MAX_TOLD));
   const news = new Set<string>();
   for (const { about, to, count } of living.flatMap(({ report }) => report?.told ?? [])) {

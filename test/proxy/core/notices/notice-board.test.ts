@@ -375,3 +375,15 @@ describe("a takeover that could not be told yet", () => {
     }
   });
 });
+
+it("a place hears of a takeover once, however long another place cannot be told", () => {
+  const places = [MAIL, "broken"];
+  let board = happened(newNoticeBoard("a", 0), notice("takeover", 0), places, 0);
+  let mails = 0;
+  for (let nowMs = 0; nowMs < 3_600_000; nowMs += 1000) {
+    const step = look(board, { found: [], isMoving: false, places, peers: [], claimMs: 3000 }, nowMs);
+    board = step.messages.reduce((now, one) => (one.to === MAIL ? wasTold : hasFailed)(now, one, nowMs), step.board);
+    mails += step.messages.filter(({ to }) => to === MAIL).length;
+  }
+  expect(mails).toBe(1);
+});
