@@ -8,7 +8,7 @@ import { markOf, type Mark } from "../../proxy/admin/page/marks.ts";
 import { table } from "../../proxy/admin/page/table.ts";
 import { spanText, timeText } from "../../shared/runtime/output/time-text.ts";
 import type { PoolId } from "../../shared/ids.ts";
-import { behindText, MOST_COUNTED } from "../../shared/wire/job-report.ts";
+import { behindText, jobsCommand, MOST_COUNTED } from "../../shared/wire/job-report.ts";
 import { countText, laterText } from "../cli/jobs/count-text.ts";
 import { aloneNames, heldBy, runningText, type HeldBy } from "../cli/jobs/job-problems.ts";
 import type { FailedJob, NamedJobs, PoolJobs } from "../cli/jobs/pool-jobs.ts";
@@ -82,7 +82,7 @@ function sentenceOn(pool: PoolId, found: PoolJobs | string): Finding {
   if (slow.length > 0)
     return warn(
       "A job takes much longer than others of its name.",
-      `Look at ${namesOf(slow)}. If it hangs, cancel it in the menu more. hotspare jobs --list shows its id, to cancel only that one.`,
+      `Look at ${namesOf(slow)}. If it hangs, cancel it in the menu more. ${jobsCommand(pool)} --list shows its id, to cancel only that one.`,
     );
   return {
     tone: "ok",
@@ -166,7 +166,7 @@ function failedTable({ pool, jobs, failed = [] }: ShownJobs, actions: string | n
   return html`<section aria-labelledby="h-failed">
     <div class="head">
       <h2 id="h-failed">Failed jobs</h2>
-      ${hasMore ? html`<span class="soft">Only the newest. <code>hotspare jobs --list</code> shows more.</span>` : null}
+      ${hasMore ? html`<span class="soft">Only the newest. <code>${jobsCommand(pool)} --list</code> shows more.</span>` : null}
     </div>
     ${table({ job: "", error: "", attempts: "num", "failed at": "num", "": "" }, rows, "pools queues")}
   </section>`;

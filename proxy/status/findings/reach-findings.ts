@@ -77,7 +77,7 @@ function detour({ pools, proxies }: Pick<JudgedView, "pools" | "proxies">): stri
     .find((id) => proxies.every(({ sees }) => (sees?.[id] ?? "up") === "up"));
   return reached === undefined
     ? ""
-    : `. Until then move its pools to ${reached} with hotspare switchover, on the machine of ${reached}`;
+    : `. Until then move its pools to ${reached} with hotspare switchover --pool <pool> --to ${reached}, on the machine of ${reached}`;
 }
 
 /** Returns whether another proxy has a route to the pool's newest primary. No takeover would help then. */
