@@ -1,11 +1,12 @@
-/** A command of `--run` in the place of one with a typo. Another command for a server that has run may be a mistake itself. */
+/** A command of `--run` in the place of one with a typo, or of `--app`. Another command for a server that has run may be a mistake itself. */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { placedCommand, runText } from "../../../shared/config/server-folder.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { lockAndEditConfig, setKey } from "../../../shared/live-config/write-config.ts";
-import { literally, type ServerOptions } from "./chosen-app.ts";
+import { editText, lockAndEditConfig, setKey } from "../../../shared/live-config/write-config.ts";
+import { clusterFileName, poolsFolder } from "../../../shared/vault/layout.ts";
+import { literally, withServer, type ServerOptions } from "./chosen-app.ts";
 
 export interface CorrectedServer {
   readonly before: string;
@@ -26,6 +27,16 @@ export async function writeCorrection(file: string, { before, run }: CorrectedSe
   const text = literally(runText({ command: run, folder: process.cwd() }, file));
   await lockAndEditConfig(file, env, (document) => setKey(document, ["pools", 0, "run"], text));
   return `wrote ${run} into ${file}, because ${before} has never answered`;
+}
+
+/** Returns the configuration with the server in the place of the application; `null` unless the vault shows that it has never served. */
+export function serverForApp({ file, pools, vault }: Config, options: ServerOptions): string | null {
+  const [pool, ...others] = pools;
+  if (options.run === undefined || pool?.run !== null || others.length > 0) return null;
+  const has = (name: string): boolean => existsSync(join(vault.directory, name));
+  if (!has(clusterFileName) || has(poolsFolder)) return null;
+  const rest = editText(readFileSync(file, "utf8"), (document) => document.delete("pools"));
+  return withServer(rest, options, file);
 }
 
 /** Logs that were deleted, cut or have only warnings prove nothing. */

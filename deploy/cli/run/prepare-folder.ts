@@ -9,6 +9,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import { loadConfig, toConfig } from "../../../shared/config/load-config.ts";
 import { parseConfig } from "../../../shared/config/parse-config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { replaceFile } from "../../../shared/live-config/durable-file.ts";
 import { checkServerFolder } from "../../../shared/vault/data-folder.ts";
 import { requireOwnVault } from "../../../shared/formats/vault-home.ts";
 import { clusterFileName } from "../../../shared/vault/layout.ts";
@@ -25,7 +26,7 @@ import {
   type ServerOptions,
 } from "../init/chosen-app.ts";
 import { patternRoutes } from "../pool/new-pool.ts";
-import { correctedServer, writeCorrection } from "../init/corrected-server.ts";
+import { correctedServer, serverForApp, writeCorrection } from "../init/corrected-server.ts";
 import { initCluster, type Initialised, type InitOptions } from "../init/init-cluster.ts";
 import { DEFAULT_PORTS, localClusterText, portBlock } from "../init/local-cluster.ts";
 import { withVault } from "../vault-reader/open-vault.ts";
@@ -93,7 +94,9 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   const file = resolve(options.folder, "hotspare.yaml");
   const isNew = !existsSync(file);
   const isOwnFolder = !existsSync(options.folder);
-  if (isNew) requireApart(options, options.folder);
+  const replaced = isNew ? null : serverForApp(loadConfig(file, env), options);
+  const isNewPool = isNew || replaced !== null;
+  if (isNewPool) requireApart(options, options.folder);
   if (isNew) refuseBareName(options.app, file);
   const ports = options.port === undefined ? DEFAULT_PORTS : portBlock(options.port);
   const template = withServer(
@@ -101,11 +104,11 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
     isNew ? options : {},
     file,
   );
-  const planned = isNew ? toConfig(parseConfig(template, file, env)) : loadConfig(file, env);
+  const planned = isNewPool ? toConfig(parseConfig(replaced ?? template, file, env)) : loadConfig(file, env);
   requireOwnProject(planned);
   for (const { data } of planned.pools) if (data !== null) checkServerFolder(data);
   requireApp(planned, options.app);
-  const corrected = isNew ? null : correctedServer(planned, options);
+  const corrected = isNewPool ? null : correctedServer(planned, options);
   if (corrected === null) requireServer(planned, options);
   refuseOtherData(planned);
   if (options.load) requireSpaces(planned);
@@ -116,12 +119,16 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   if (isNew && !hasFiles(planned.vault.directory)) refuseEarlierData(planned);
   if (isNew && options.run === undefined) refuseServerData(planned);
   const { notes: omitted, ...chosen } = await nodesToStart(planned, clock);
-  lockServerData(planned, isNew ? "name another folder with --data" : `write another folder into ${file}`);
+  lockServerData(planned, isNewPool ? "name another folder with --data" : `write another folder into ${file}`);
   await checkPorts(chosen, isNew ? "Choose another block with --port" : `Its ports are in ${file}`);
   // Only now: the cluster does not run.
   const rewritten = corrected === null ? [] : [await writeCorrection(file, corrected, env)];
+  if (replaced !== null) {
+    replaceFile(file, replaced, () => undefined);
+    rewritten.push(`wrote the server into ${file}, because its application has never served`);
+  }
   // First, because a run that is interrupted later leaves a cluster, whose next run makes no data.
-  const made = isNew ? madeData(options) : [];
+  const made = isNewPool ? madeData(options) : [];
   const { config } = await initialised({ file, template, env, random, clock }).catch((error: unknown) => {
     throw withoutVault(isNew ? withRest(error, planned) : error, planned);
   });
@@ -143,6 +150,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
       : [
           ...notesOn(planned, options),
           ...rewritten,
+          ...made,
           ...missingModules(config),
           ...patternRoutes(config.pools),
           ...notesOnOther(file),

@@ -223,6 +223,19 @@ test("up takes a corrected --run if the first command has never answered, and on
   await expect(start("node other.js")).rejects.toMatchObject(refusal);
 });
 
+test("up takes --run in the place of an --app that has never served, and only then", async () => {
+  const app = "pools:\n  - { id: main, app: ../server.js }\n";
+  const [unused, used] = [await cluster(app), await cluster(app)];
+  const start = (folder: string) =>
+    prepareFolder({ folder, run: "node server.js", data: join(dirname(folder), "data") }, SILENT);
+  const { notes, config } = await start(unused);
+  expect(notes).toContainEqual(expect.stringMatching(/^wrote the server into .* has never served/));
+  expect(config.pools).toMatchObject([{ run: expect.stringMatching(/node server\.js$/) }]);
+  expect(existsSync(join(dirname(unused), "data"))).toBe(true);
+  mkdirSync(join(used, "vault", "pools", "main"), { recursive: true });
+  await expect(start(used)).rejects.toThrow("as an application, and runs no server");
+});
+
 test("up without its configuration says that the cluster runs a server, and finds it with --run and --data", async () => {
   const folder = await cluster(SERVER);
   mkdirSync(join(folder, "data", "host-a", "pools", "main", "program"), { recursive: true });
