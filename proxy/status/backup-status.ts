@@ -1,7 +1,7 @@
 /** What the hosts report of the backups: for each place and pool how much would be lost with the vault. Pure. */
 import type { BackupConfig } from "../../shared/config/settings/config.ts";
 import type { PoolId } from "../../shared/ids.ts";
-import { CURE } from "../../shared/vault/access-problem.ts";
+import { CURE, UNIT_FOLDERS } from "../../shared/vault/access-problem.ts";
 import { placeText } from "../../shared/vault/place-text.ts";
 import { oldestBackupMs, SOURCE_AWAY } from "../../shared/wire/backup-report.ts";
 import type { HostReport } from "../../shared/wire/reports.ts";
@@ -76,6 +76,7 @@ const CURES: readonly (readonly [problem: string, cure: (pool: string) => string
       "mount its disk on each host's machine; copying then goes on by itself. If the backups were deleted, write another empty folder or prefix into backup[].to, and restart the hosts one after the other",
   ],
   [CURE, () => "do what this says on the machine of each host; copying then goes on by itself"],
+  ["EROFS", () => `let the hosts write there. ${UNIT_FOLDERS}. Otherwise mount the disk for writing`],
   [SOURCE_AWAY, () => "bring the vault back; copying then goes on by itself"],
   [
     "is missing in the pool's journal",

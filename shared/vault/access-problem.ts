@@ -77,6 +77,10 @@ export function accessProblem(
 export const nearest = (folder: string): string =>
   existsSync(folder) || dirname(folder) === folder ? folder : nearest(dirname(folder));
 
+/** systemd shows a node all other folders as read-only, although the disk is not. */
+export const UNIT_FOLDERS =
+  "The shipped units allow only folders below /var/lib/hotspare and /mnt/hotspare; for another one run systemctl edit hotspare-host@.service on each machine, write [Service] and ReadWritePaths= with that folder, and restart the hosts one after the other";
+
 /** Returns why nobody can write to a folder on a read-only disk. Neither SQLite nor the recursive `mkdir` of Node.js says that. */
 export function readOnlyProblem(folder: string): string | null {
   const above = nearest(resolve(folder));

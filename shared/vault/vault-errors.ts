@@ -3,7 +3,7 @@
  * that is not a system error, because it is a bug or a simulated crash.
  */
 import { HotspareError, isHotspareError, reasonOf } from "../errors.ts";
-import { accessProblem } from "./access-problem.ts";
+import { accessProblem, UNIT_FOLDERS } from "./access-problem.ts";
 
 /** The failed action, for the message. */
 export interface FaultContext {
@@ -56,9 +56,12 @@ export function vaultError(error: unknown, { directory, action, name }: FaultCon
 
 /** A host tries again every second, and a share may be slow. */
 const MAX_LOOKS = 20;
+const OPEN_TO_UNITS = /^\/(?:var\/lib|mnt)\/hotspare(?:\/|$)/;
 
 /** A usual NFS server gives root fewer rights than any other user (`root_squash`). Others may lack them after a `chown`. */
 function hintForUser(code: string, directory: string): string {
+  if (code === "EROFS" && process.env["INVOCATION_ID"] !== undefined && !OPEN_TO_UNITS.test(directory))
+    return `. ${UNIT_FOLDERS}`;
   if (code !== "EACCES") return "";
   if (process.geteuid?.() === 0)
     return ". The share gives root no rights: run this as the user of the hosts, for example with sudo -u hotspare";

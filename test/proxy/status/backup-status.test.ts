@@ -7,3 +7,9 @@ test("the cure for a backup folder of root is the command in the message, and no
   const cure = lateBackupCure({ pool: "main", to: "/backup", ageMs: 0, isLate: true, problem });
   expect(cure).toMatch(/^do what this says/);
 });
+
+test("the cure for a backup folder that the unit forbids names the unit", () => {
+  const problem = "EROFS: read-only file system, mkdir '/srv/backup/tmp'";
+  const cure = lateBackupCure({ pool: "main", to: "/srv/backup", ageMs: 0, isLate: true, problem });
+  expect(cure).toContain("ReadWritePaths=");
+});
