@@ -11,7 +11,8 @@ import { placesIn } from "./sql-tokens.ts";
 /** What to do instead, by the name of the class. */
 const ADVICE: Readonly<Record<string, string>> = {
   Date: "Pass date.toISOString() or date.getTime()",
-  Object: "Pass JSON.stringify(value); named values are for places such as :name, in the first place",
+  Object:
+    "Pass JSON.stringify(value), or one of its fields, such as row.id; named values are for places such as :name, in the first place",
   Array: "Pass JSON.stringify(value), or each of its values by itself with ...values",
   ArrayBuffer: "Pass the Buffer itself: its `buffer` also holds the bytes of other Buffers",
   Promise: "Is an `await` missing? The function of a read or write cannot wait: get the value before it, or from `db`",
