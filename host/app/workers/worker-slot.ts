@@ -7,6 +7,7 @@ import { deadline } from "../../../shared/deadline.ts";
 import type { Log } from "../../../shared/log.ts";
 import { ThreadResponder } from "../../../shared/runtime/threads/thread-requests.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
+import { jobsCommand } from "../../../shared/wire/job-report.ts";
 import type { LastEnd } from "../app-worker.ts";
 import {
   CHANGE_DROPPED,
@@ -182,7 +183,8 @@ export class AppWorkerSlot {
       const reason = `${notice.module} has returned without starting its jobs. Write: export default runJobs({ … })`;
       return this.#log.warn({ reason }, "no job runs");
     }
-    if (notice.type === "unknown") return this.#log.warn({ reason: unknownText(notice) }, "jobs wait");
+    if (notice.type === "unknown")
+      return this.#log.warn({ reason: unknownText(this.#options.plan.pool, notice) }, "jobs wait");
     const { id, name, token } = notice;
     if (notice.type === "job")
       return notice.reason === null
@@ -269,7 +271,7 @@ export class PrintedError {
   }
 }
 
-function unknownText({ name, known }: UnknownJob): string {
+function unknownText(pool: string, { name, known }: UnknownJob): string {
   const meant = didYouMean(name, known);
-  return `the worker has no job named ${name}. ${meant === null ? `It has ${known.join(", ")}` : `Is ${meant} meant?`} (hotspare jobs --cancel-waiting <name> removes jobs with a wrong name)`;
+  return `the worker has no job named ${name}. ${meant === null ? `It has ${known.join(", ")}` : `Is ${meant} meant?`} (${jobsCommand(pool)} --cancel-waiting <name> removes jobs with a wrong name)`;
 }

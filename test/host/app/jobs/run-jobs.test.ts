@@ -142,7 +142,7 @@ test("a job whose name no worker has is named in the log, with the name that is 
   const named = (): boolean => errors.some(({ reason }) => String(reason).includes("coumt"));
   await until(named, { everyMs: 100 });
   const reason =
-    "the worker has no job named coumt. Is count meant? (hotspare jobs --cancel-waiting <name> removes jobs with a wrong name)";
+    "the worker has no job named coumt. Is count meant? (hotspare jobs --pool main --cancel-waiting <name> removes jobs with a wrong name)";
   expect(errors).toContainEqual(expect.objectContaining({ msg: "jobs wait", reason }));
 });
 
