@@ -174,6 +174,7 @@ describe("a statement", () => {
       replicas.write((db) => db.prepare(sql).get(value as never));
     const { message } = errorOf(only("select json_extract(?, '$.k') as v", { k: 1 }));
     expect(message).toContain("Value 1 of an SQL statement is an object. Pass JSON.stringify(value)");
+    expect(message).toContain("or one of its fields, such as row.id");
     expect(valueOf(only("select ?1 as v", { "?1": 7 }))).toEqual({ v: 7 });
   });
 

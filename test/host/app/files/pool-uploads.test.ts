@@ -52,6 +52,20 @@ async function harmSpool(harm: (file: string) => void): Promise<void> {
   pool.vault.release();
 }
 
+test("the cleaner keeps a deleted content while an upload sends it again", async () => {
+  await pool.remove("file");
+  const upload = await begin(OLD.length);
+  // The upload has found the part in the state, and now checks it in the vault.
+  pool.vault.once("get", { type: "hang" });
+  const sending = goOn(upload, OLD);
+  await until(() => pool.vault.hanging === 1);
+  await pool.pass(2 * GRACE_MS);
+  expect(await pool.objects()).toHaveLength(1);
+  pool.vault.release();
+  await sending;
+  await expectFile(OLD);
+});
+
 describe("a host whose local disk takes no file", () => {
   const bytes = BYTES.subarray(0, 300_000);
   beforeEach(() => {
