@@ -12,7 +12,7 @@ export function forecastText(forecasts: readonly PoolForecast[], entries: readon
 }
 
 function poolText(pool: PoolForecast): string {
-  const { primary, failsOver, successor, heirs, agreement, pauses, remarks, writesRefused } = pool;
+  const { primary, failsOver, successor, heirs, agreement, pauses, remarks } = pool;
   const rows = heirs.map(({ host, fit, because }) => [
     host,
     host === successor ? "would serve" : fit ? "fit" : host === primary && !failsOver ? "serves" : "cannot take over",
@@ -23,7 +23,7 @@ function poolText(pool: PoolForecast): string {
     plainTable(["host", "is", "because"], rows),
     ...(failsOver ? [agreement.text] : []),
     ...remarks,
-    ...pauses.map((pause) => pauseText(pause, writesRefused === null ? "writes" : "reads")),
+    ...pauses.map((pause) => pauseText(pause, pool)),
   ].join("\n");
 }
 
@@ -36,10 +36,11 @@ function headline({ pool, primary, failsOver, successor }: PoolForecast): string
     : `pool ${pool}: ${successor} would serve it${from}`;
 }
 
-function pauseText({ when, parts, totalMs }: Pause, waiting: "writes" | "reads"): string {
+function pauseText({ when, parts, totalMs }: Pause, { writesRefused, catchesUp }: PoolForecast): string {
+  const wait = `${writesRefused === null ? "writes" : "reads"} wait${catchesUp ? " for that, and then" : ""}`;
   const what = when === "process" ? "if the processes are killed" : "if the machines disappear silently";
   const figures = parts.map(({ what: part, ms, from }) => `${part} ${Math.round(ms)} ms (${from})`);
-  return `${what}, ${waiting} wait about ${Math.round(totalMs)} ms: ${figures.join(", ")}`;
+  return `${what}, ${wait} about ${Math.round(totalMs)} ms: ${figures.join(", ")}`;
 }
 
 /** Lists the proxies whose clients lose their connection, and those that are left. */

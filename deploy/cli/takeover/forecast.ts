@@ -6,6 +6,7 @@ import type { Config } from "../../../shared/config/settings/config.ts";
 import {
   isQuarantined,
   ineligibilityOf,
+  maxLagMsOf,
   unreachedProblemOf,
   vaultProblemOf,
 } from "../../../shared/wire/eligibility.ts";
@@ -78,6 +79,8 @@ export interface PoolForecast {
   readonly heirs: readonly SuccessorForecast[];
   readonly agreement: Agreement;
   readonly pauses: readonly Pause[];
+  /** Whether the successor must first catch up with the journal, which `pauses` do not include. */
+  readonly catchesUp: boolean;
   readonly remarks: readonly string[];
   /** Why clients cannot write now, so that `pauses` are about reads; `null`: they can. */
   readonly writesRefused: string | null;
@@ -121,14 +124,29 @@ function forecastPool(pool: PoolId, scenario: Course): PoolForecast {
         }).filter(({ when }) => !scenario.stops.includes(when));
   const lone = soleHostOf(poolDecisions(snapshot.decisions), pool);
   const refused = refusedWrites(snapshot, pool);
+  const backlog = successor === null ? null : backlogText(pool, successor, scenario);
   const remarks = [
     ...(refused === null ? [] : [stillRefusedText(refused)]),
     ...(rests && failsOver ? ["there is a maintenance: proxies order no takeover until it ends"] : []),
     ...(resting === null ? [] : [`it should not be served: ${resting}`]),
     ...(lone === null ? [] : [`it does not fail over: ${soleHostText(lone)}`]),
     ...program.remarks,
+    ...(backlog === null ? [] : [backlog]),
   ];
-  return { pool, primary, failsOver, successor, heirs, agreement, pauses, remarks, writesRefused: refused };
+  const waits = { pauses, catchesUp: backlog !== null };
+  return { pool, primary, failsOver, successor, heirs, agreement, ...waits, remarks, writesRefused: refused };
+}
+
+/** No report says how fast a host reads the journal, so this names records and no time. `null`: it has caught up. */
+function backlogText(pool: PoolId, successor: NodeId, { config, snapshot }: FailureScenario): string | null {
+  const entry = poolEntryAt(snapshot, successor, pool);
+  if (entry === null || entry.lagMs <= maxLagMsOf(config)) return null;
+  const head = Math.max(...snapshot.hosts.map(({ host }) => poolEntryAt(snapshot, host.id, pool)?.slot ?? 0));
+  const lacks = head - entry.slot;
+  // Only a primary knows where the journal ends.
+  if (lacks === 0 && findServing(snapshot, pool) !== null) return null;
+  const what = lacks === 0 ? "the rest of the journal" : `${lacks} ${lacks === 1 ? "record" : "records"}`;
+  return `${successor} has not caught up: it must first apply ${what}, and requests fail if that takes longer than park.wait`;
 }
 
 function entriesPhase(pool: PoolId, successor: NodeId, { hosts }: ClusterSnapshot): PausePhase | null {

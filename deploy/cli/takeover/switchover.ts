@@ -1,4 +1,5 @@
 /** `hotspare switchover` and `hotspare pool move`: the primary hands its pool over to another host, without a failure. */
+import { isKnownLag } from "../../../proxy/status/day-history.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { failureText } from "../../../shared/wire/program-report.ts";
@@ -75,7 +76,10 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       to: successor,
       hosts: hosts.map(({ host, unfit, lagMs }) => ({
         id: host,
-        text: unfit ?? failureAt(order, pool, host) ?? (lagMs === null ? "fit" : `${Math.round(lagMs)} ms behind`),
+        text:
+          unfit ??
+          failureAt(order, pool, host) ??
+          (lagMs === null || !isKnownLag(lagMs) ? "fit" : `${Math.round(lagMs)} ms behind`),
         fit: unfit === null,
       })),
       agreed: { from },

@@ -132,6 +132,27 @@ describe("the forecast of the successor names", () => {
     expect(forecastText([found], [])).toMatch(/host-a\s+serves/);
   });
 
+  test("the backlog of a host that still catches up, and promises no pause then", () => {
+    const poolB = { slot: 2, lagMs: 75_000 };
+    const found = forecastOf(["host-a", "host-c"], { poolB, poolC: { slot: 8702 } });
+    expect(found).toMatchObject({ successor: "host-b", catchesUp: true });
+    const text = forecastText([found], []);
+    expect(text).toContain("host-b has not caught up: it must first apply 8700 records");
+    expect(text).toMatch(/writes wait for that, and then about \d+ ms/);
+    expect(text).not.toMatch(/wait about/);
+  });
+
+  test("no backlog for a host that has all records, or lacks only the newest", () => {
+    for (const poolB of [
+      { slot: 8702, lagMs: 75_000 },
+      { slot: 8700, lagMs: 100 },
+    ])
+      expect(forecastOf(["host-a", "host-c"], { poolB, poolC: { slot: 8702 } })).toMatchObject({
+        catchesUp: false,
+        remarks: [],
+      });
+  });
+
   test("no host during a maintenance, and says why", () => {
     const found = forecastOf(["host-a"], { decisions: { maintenance: { ...decided, untilMs: null } } });
     expect(found).toMatchObject({ successor: null, remarks: [expect.stringContaining("maintenance")] });
