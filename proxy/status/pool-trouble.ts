@@ -46,6 +46,10 @@ export function poolTrouble(
     return { text: `${fence.owner} ${STILL_WORKS}`, awaits: null };
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { inFavour, needed } = quorumOf(view, { peers, hosts: state.hosts, nowMs, settings: rules.settings });
+  // Votes are about the owner of the newest fence, so they end as soon as the ordered host has written its own.
+  const ordered = (order ?? view.peerOrder)?.host;
+  if (ordered !== undefined && inFavour < needed)
+    return { text: `${cause}: ${ordered} is taking it over`, awaits: null };
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
   const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view, state)}` : "";
   const lacks = able ? "which is enough for a takeover" : "but no host can take over now";

@@ -90,6 +90,18 @@ test("the status says that the host refuses connections, so that nobody thinks t
   expect(statusOf(world).pools[0]?.trouble).toMatch(/^its host refuses connections, so its process has ended: 1 proxy/);
 });
 
+test("the status counts no votes for a takeover that has been ordered", () => {
+  const world = new World().atWork().dead(A).after(100);
+  expect(world.take()).toEqual(["host-b deposes 1"]);
+  // The supervisor starts the former primary again, while the next one still reads the journal.
+  world.heard(B, report(B, { role: "taking-over", takingOver: true, fence: fence(B, 2) }));
+  world.heard(A, report(A, { fence: fence(B, 2) })).after(100);
+  expect(statusOf(world).pools[0]).toMatchObject({
+    state: "taking-over",
+    trouble: expect.stringMatching(/has ended: host-b is taking it over$/),
+  });
+});
+
 test("the status says in words that the host of a pool answers, but does not serve it", () => {
   const world = new World().atWork();
   for (let at = 0; at < 12_000; at += 250) {
