@@ -47,7 +47,7 @@ export function dayGraphs(samples: readonly Sample[], nowMs: number, events: rea
     <div class="head">
       <h2 id="h-day">The last ${spanText(Math.max(0, nowMs - fromMs))}</h2>
       <span class="soft"
-        >${failed === 0 ? "No request failed." : `${failed} ${failed === 1 ? "request" : "requests"} failed (5xx).`}</span
+        >${failed === 0 ? "No request failed at this proxy." : `${failed} ${failed === 1 ? "request" : "requests"} failed (5xx) at this proxy.`}</span
       >
     </div>
     <div class="day">

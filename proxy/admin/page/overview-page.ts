@@ -258,7 +258,7 @@ function poolTable(served: Served, actions: string | null): Html {
               <a class="btn" href="${actions}pool/add">+ Add a pool…</a>`
       }
     </div>
-    ${table({ pool: "", state: "", primary: "", next: "few", lag: "num few", waiting: "num", epoch: "num few", remarks: "few", "": "" }, rows, "pools")}
+    ${table({ pool: "", state: "", primary: "", next: "few", lag: "num few", "waiting here": "num", epoch: "num few", remarks: "few", "": "" }, rows, "pools")}
     ${isMany ? html`<p class="fold"><button id="fold" hidden></button><span id="found" role="status"></span></p>` : null}
   </section>`;
 }

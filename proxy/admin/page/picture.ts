@@ -18,6 +18,8 @@ const HEIGHT = 60;
 export function picture(status: ProxyStatus, actions: string | null, downFor: (host: string) => string | null): Html {
   const { pools, proxies, hosts } = status;
   const waiting = pools.reduce((sum, { parked }) => sum + parked, 0);
+  // Proxies tell each other their load, but not what waits.
+  const here = proxies.length > 1 ? " at this proxy" : "";
   const clients = proxies.map((proxy, at) => ({ from: at, to: at, line: lineOfProxy(proxy) }));
   const seen = proxies.flatMap(({ sees }, from) =>
     hosts.map(({ id }, to) => ({ from, to, line: LINES[sees?.[id] ?? ""] ?? "unknown" })),
@@ -26,7 +28,7 @@ export function picture(status: ProxyStatus, actions: string | null, downFor: (h
   return html`<div class="pic">
     <div class="bar">
       <b>clients</b>${load(allRequests(status))}<span
-        >${waiting === 0 ? "none waits" : html`<b class="hot">${waiting} wait</b>`}</span
+        >${waiting === 0 ? "none waits" : html`<b class="hot">${waiting} wait</b>`}${here}</span
       >
     </div>
     ${lines(clients, proxies.length, proxies.length)}

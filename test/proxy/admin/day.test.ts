@@ -61,3 +61,9 @@ test("the graphs have one mark for events that are close, that of the worst, and
     "&lt;b&gt;down&lt;/b&gt; (and 1 more)",
   ]);
 });
+
+test("the page says which figures count only its own proxy", () => {
+  expect(dayGraphs(DAY, NOW_MS)!.source).toMatch(/failed(?: \(5xx\))? at this proxy\./);
+  const status = SCREENS["well"]!();
+  expect(pageOf(status)).toContain("none waits at this proxy");
+});
