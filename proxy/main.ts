@@ -38,7 +38,7 @@ import { addressHelperPath } from "./addresses/address-helper.ts";
 import { hardwareOf } from "./addresses/hardware-of.ts";
 import { isOverloaded } from "./addresses/is-overloaded.ts";
 import { hasConnections } from "./addresses/has-connections.ts";
-import { orderCertificate } from "./certificates/order-certificate.ts";
+import { orderCertificate, prepareOrders } from "./certificates/order-certificate.ts";
 import { DrillTimer, type DrillTimerOptions } from "./drills/drill-timer.ts";
 import type { AdminActions } from "./admin/admin.ts";
 import { logNoTemporaryFile } from "./admin/log-event.ts";
@@ -95,6 +95,7 @@ export async function runProxy(
   // Before any client meets this process, which could not keep it.
   if (predecessor !== null && own !== undefined) await requireFreePorts(listeners, own);
   await prepareSending(config.notify);
+  if (identity instanceof IssuedIdentity) await prepareOrders();
   const decided = new DecisionApplier({ file: config.file, env: process.env, clock: systemClock, log });
   const members = watchMembers(config.vault.directory, { clock: systemClock, random: systemRandom });
   let { hosts } = config;

@@ -6,6 +6,7 @@ import { rest, type Clock } from "../../shared/clock.ts";
 import type { PeerClocks } from "../../shared/clocks/peer-clocks.ts";
 import { certificateNames, issuedIn } from "../../shared/config/acme-of.ts";
 import type { AcmeConfig, Config } from "../../shared/config/settings/config.ts";
+import { withTimeout } from "../../shared/deadline.ts";
 import { assert, reasonOf } from "../../shared/errors.ts";
 import { sha256 } from "../../shared/hash.ts";
 import type { NodeId } from "../../shared/ids.ts";
@@ -73,6 +74,7 @@ export interface CertificateKeeperOptions extends CertificateParts {
 
 const LOOK_MS = 1000;
 const TAKE_MS = 5000;
+const DISK_MS = 10_000;
 const HASH_DIGITS = 32;
 
 export class CertificateKeeper {
@@ -201,7 +203,7 @@ export class CertificateKeeper {
     this.#board = step.board;
     this.#secured = step.secured;
     // After a restart it must know what others were refused, as they do. An order of its own has noted more.
-    if (this.#board.orders === null && this.#noted !== textOf(this.#board)) this.#note(this.#board);
+    if (this.#board.orders === null && this.#noted !== textOf(this.#board)) void this.#note(this.#board);
     for (const one of step.take) void this.#take(one);
     if (step.order !== null) void this.#get(step.order);
     this.#show();
@@ -229,7 +231,7 @@ export class CertificateKeeper {
     if (this.#keyId === this.#seal.keyId) return;
     this.#keyId = this.#seal.keyId;
     this.#account = this.#newAccount();
-    for (const certificate of this.#certificates.values()) this.#keep(certificate);
+    for (const certificate of this.#certificates.values()) void this.#keep(certificate);
   }
 
   #show(): void {
@@ -271,45 +273,49 @@ export class CertificateKeeper {
     });
     const sealed = result.type === "answer" ? result.answer.sealed : null;
     const found = sealed === null ? null : this.#seal.open(name, sealed);
+    if (found !== null) await this.#adopt(found, proxy);
     this.#taking.delete(name);
-    if (found !== null) return this.#adopt(found, proxy);
+    if (found !== null) return;
     const reason = result.type === "failed" ? result.reason : "its secret or its certificate is another one by now";
     logNotTaken(log, { name, from: proxy, reason });
   }
 
   /** @param from the proxy or the authority */
-  #adopt(found: StoredCertificate, from: string): void {
+  async #adopt(found: StoredCertificate, from: string): Promise<void> {
     const { name, known } = found;
     if (!isBetter(known, this.#certificates.get(name)?.known, this.#authority)) return;
+    // A proxy that restarts must show what clients have seen before.
+    await this.#keep(found);
+    const present = this.#certificates.get(name);
+    if (present !== undefined && !isBetter(known, present.known, this.#authority)) return await this.#keep(present);
     this.#certificates.set(name, found);
     // Another proxy has reached the authority, and this one may not ask it again for months.
     this.#silence = null;
-    this.#keep(found);
     logCertificate(this.#options.log, { name, from, until: new Date(known.endMs).toISOString() });
     this.#show();
     this.#options.onReport();
   }
 
-  #keep(certificate: StoredCertificate): void {
-    this.#tryDisk(() => this.#store.write(certificate));
+  async #keep(certificate: StoredCertificate): Promise<void> {
+    await this.#tryDisk(this.#store.write(certificate));
   }
 
-  /** Returns whether it succeeded. */
-  #tryDisk(write: () => void): boolean {
-    try {
-      write();
-      this.#diskProblem = null;
-      return true;
-    } catch (error) {
-      this.#diskProblem = `this proxy cannot keep certificates in ${this.#acme.folder}: ${reasonOf(error)}`;
-      return false;
-    }
+  /** Returns whether the write succeeded in time. One that ends later still corrects what the proxy reports. */
+  async #tryDisk(write: Promise<void>): Promise<boolean> {
+    const cannot = `this proxy cannot keep certificates in ${this.#acme.folder}`;
+    const ended = write.then(
+      () => (this.#diskProblem = null),
+      (error: unknown) => (this.#diskProblem = `${cannot}: ${reasonOf(error)}`),
+    );
+    const limit = { clock: this.#options.clock, timeoutMs: DISK_MS };
+    this.#diskProblem = await withTimeout(ended, `${cannot}: the disk hangs`, limit);
+    return this.#diskProblem === null;
   }
 
   /** Notes what the authority refused. @returns whether it succeeded */
-  #note(board: CertificateBoard): boolean {
+  #note(board: CertificateBoard): Promise<boolean> {
     this.#noted = textOf(board);
-    return this.#tryDisk(() => this.#store.noteRefusals(notedRefusals(board.refusals, this.#options.clock)));
+    return this.#tryDisk(this.#store.noteRefusals(notedRefusals(board.refusals, this.#options.clock)));
   }
 
   async #get(name: string): Promise<void> {
@@ -324,8 +330,8 @@ export class CertificateKeeper {
       { of, reason: "the proxy ended while it ordered it" },
       clock.monotonicMs(),
     );
-    if (!this.#note(noted)) return void (this.#board = troubled(this.#board, clock.monotonicMs()));
     this.#order = new AbortController();
+    if (!(await this.#note(noted))) return void (this.#board = troubled(this.#board, clock.monotonicMs()));
     logOrder(log, { name, authority: directory });
     try {
       const issued = await order({
@@ -339,9 +345,10 @@ export class CertificateKeeper {
         onTime: (timeMs) => (this.#told = { timeMs, atMs: clock.monotonicMs() }),
         isNeeded: () => isDue(this.#certificates.get(name)?.known, this.#authority, this.#wallMs),
       });
+      // The order lasts until the proxy has the certificate, or it would order the next one.
+      if (issued !== null) await this.#adopt(storedCertificate(issued, this.#authority), directory);
       this.#board = ordered(this.#board);
       this.#silence = null;
-      if (issued !== null) this.#adopt(storedCertificate(issued, this.#authority), directory);
     } catch (error) {
       if (signal.aborted || this.#order.signal.aborted) return void (this.#board = gaveUp(this.#board));
       const reason = reasonOf(error);
@@ -351,7 +358,7 @@ export class CertificateKeeper {
       this.#silence = isRefusal ? null : reason;
       logNoCertificate(log, { name, reason });
     }
-    this.#note(this.#board);
+    void this.#note(this.#board);
     this.#look();
   }
 }

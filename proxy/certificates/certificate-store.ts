@@ -1,10 +1,13 @@
 /**
  * Keeps the certificates of one proxy on its disk, encrypted, and what the authority refused. So a proxy that starts anew
  * has its certificates at once, and does not ask more often than one that runs.
+ *
+ * Only the start reads, and waits for the disk. Writes never hold the proxy up, because it would lose its floating addresses.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { createFile, createFolder, replaceFile } from "../../shared/live-config/durable-file.ts";
+import { assert } from "../../shared/errors.ts";
+import { putFile } from "../../shared/live-config/durable-file.ts";
 import type { CertificateSeal, StoredCertificate } from "./certificate-seal.ts";
 
 /** An attempt to get a certificate that did not succeed, in wall time. */
@@ -23,6 +26,9 @@ const MODE = { file: 0o600, folder: 0o700 } as const;
 export class CertificateStore {
   readonly #folder: string;
   readonly #seal: CertificateSeal;
+  /** Writes that have not begun, by file. A newer text takes the place of the one that waits. */
+  readonly #waiting = new Map<string, { text: string; readonly written: Promise<void> }>();
+  #last: Promise<unknown> = Promise.resolve();
 
   constructor(folder: string, seal: CertificateSeal) {
     this.#folder = folder;
@@ -38,8 +44,8 @@ export class CertificateStore {
   }
 
   /** @throws the error of the file system */
-  write(certificate: StoredCertificate): void {
-    this.#put(`${certificate.name}${ENDING}`, this.#seal.seal(certificate));
+  write(certificate: StoredCertificate): Promise<void> {
+    return this.#put(`${certificate.name}${ENDING}`, this.#seal.seal(certificate));
   }
 
   refusals(): readonly NotedRefusal[] {
@@ -52,8 +58,8 @@ export class CertificateStore {
   }
 
   /** @throws the error of the file system */
-  noteRefusals(refusals: readonly NotedRefusal[]): void {
-    this.#put(REFUSALS, JSON.stringify(refusals));
+  noteRefusals(refusals: readonly NotedRefusal[]): Promise<void> {
+    return this.#put(REFUSALS, JSON.stringify(refusals));
   }
 
   #names(): readonly string[] {
@@ -65,9 +71,19 @@ export class CertificateStore {
     }
   }
 
-  #put(file: string, text: string): void {
-    createFolder(this.#folder, MODE.folder);
-    const path = join(this.#folder, file);
-    if (!createFile(path, { text, mode: MODE.file })) replaceFile(path, text, () => undefined);
+  /** Writes one file at a time, so that a disk that hangs takes only one thread. */
+  #put(file: string, text: string): Promise<void> {
+    const write = this.#waiting.get(file) ?? { text, written: this.#last.then(() => this.#writeWaiting(file)) };
+    write.text = text;
+    if (!this.#waiting.has(file)) this.#last = write.written.catch(() => undefined);
+    this.#waiting.set(file, write);
+    return write.written;
+  }
+
+  #writeWaiting(file: string): Promise<void> {
+    const write = this.#waiting.get(file);
+    assert(write !== undefined, "the write waits");
+    this.#waiting.delete(file);
+    return putFile(join(this.#folder, file), { text: write.text, mode: MODE.file }, MODE.folder);
   }
 }

@@ -1,4 +1,5 @@
 /** Orders one certificate from an authority that speaks ACME (RFC 8555), with a challenge over HTTP. */
+import type acme from "acme-client";
 import type { IssuedCertificate } from "../../shared/tls/issued-identity.ts";
 import type { AccountKey } from "./account-key.ts";
 import { callAuthority, withAccess, type AuthorityAccess } from "./authority-calls.ts";
@@ -17,6 +18,12 @@ const POLLS = { backoffAttempts: 20, backoffMin: 500, backoffMax: 8000 };
 const HTTP = "http-01";
 
 /**
+ * Loads the library, which takes long enough for another proxy to take the floating addresses. So a proxy with an authority
+ * calls it before it holds any, and other proxies never.
+ */
+export const prepareOrders = (): Promise<typeof acme> => import("acme-client").then((library) => library.default);
+
+/**
  * Returns `null` if no certificate is needed by the authority's time. The proxies must answer its challenges meanwhile.
  * @throws {Unreachable} if the authority could not be asked
  * @throws {Error} with the sentence of the authority if it refused
@@ -32,8 +39,7 @@ async function complete({
   account,
   isNeeded,
 }: CertificateOrder): Promise<IssuedCertificate | null> {
-  // Only a proxy that orders needs it.
-  const { axios, Client, crypto } = (await import("acme-client")).default;
+  const { axios, Client, crypto } = await prepareOrders();
   axios.defaults.adapter = callAuthority as unknown as NonNullable<typeof axios.defaults.adapter>;
   const client = new Client({ directoryUrl: directory, accountKey: account.key, ...POLLS });
   await client.getTermsOfServiceUrl();

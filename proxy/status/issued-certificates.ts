@@ -22,6 +22,10 @@ interface Cure {
 
 const CURES: readonly Cure[] = [
   {
+    reason: /cannot keep certificates.*hangs$/,
+    mend: "repair the disk of that folder, or name a folder on another one in tls.public.acme.folder",
+  },
+  {
     reason: /cannot keep certificates/,
     mend: "let the user of the proxy write into that folder, or name another one in tls.public.acme.folder",
   },

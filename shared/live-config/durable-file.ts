@@ -1,6 +1,6 @@
 /**
  * Writes small local files atomically, also across a power cut: writes a temporary file beside the target, syncs it,
- * and renames it. For the configuration and the secret; the vault has its own way.
+ * and renames it. For the configuration, the secret and certificates; the vault has its own way.
  */
 import {
   closeSync,
@@ -17,6 +17,7 @@ import {
   writeFileSync,
   type Stats,
 } from "node:fs";
+import { mkdir, open, rename, rm } from "node:fs/promises";
 import { dirname } from "node:path";
 import { give, giveAll, heirIn } from "../vault/folder-owner.ts";
 
@@ -48,6 +49,32 @@ export function replaceFile(file: string, text: string, allowed: () => void): vo
     allowed();
     renameOver(temporary, file, "edit the file outside of the container");
   });
+}
+
+/**
+ * Creates or replaces `file` and its folders, for a node that must go on while its disk is slow. Only one call for a file
+ * may run at a time. Rejects with the file system's error.
+ */
+export async function putFile(file: string, { text, mode }: FileContent, folderMode: number): Promise<void> {
+  const folder = dirname(file);
+  const first = await mkdir(folder, { recursive: true, mode: folderMode });
+  if (first !== undefined) giveAll(first);
+  const temporary = `${file}.${process.pid}.tmp`;
+  await rm(temporary, { force: true });
+  try {
+    await using handle = await open(temporary, "wx", mode);
+    await handle.writeFile(text);
+    give(handle.fd, heirIn(folder));
+    await handle.sync();
+    await rename(temporary, file);
+  } finally {
+    await rm(temporary, { force: true });
+  }
+  if (process.platform === "win32") return;
+  for (const changed of [folder, ...(first === undefined ? [] : parentsOfMade(folder, first))]) {
+    await using handle = await open(changed, "r");
+    await handle.sync();
+  }
 }
 
 /** Renames onto a file that a person has named. `otherwise` is the second cure for a file that a container mounts. */
@@ -112,8 +139,12 @@ export function createFolder(folder: string, mode: number): void {
   const first = mkdirSync(folder, { recursive: true, mode });
   if (first === undefined) return;
   giveAll(first);
-  for (let made = folder; made.length >= first.length; made = dirname(made)) syncFolder(dirname(made));
+  for (const parent of parentsOfMade(folder, first)) syncFolder(parent);
 }
+
+/** @param first the uppermost folder that was made on the way to `folder` */
+const parentsOfMade = (folder: string, first: string): readonly string[] =>
+  folder.length < first.length ? [] : [dirname(folder), ...parentsOfMade(dirname(folder), first)];
 
 /** Windows cannot open a folder, and does not need to sync one. */
 export function syncFolder(folder: string): void {

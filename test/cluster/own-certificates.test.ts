@@ -15,6 +15,7 @@ import {
 } from "../proxy/certificates/running-pebble.ts";
 import { WallClocks } from "../chaos/wall-clocks.ts";
 import { describeWith } from "../faults/requirement.ts";
+import { SOURCE_MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { freePorts } from "./free-ports.ts";
 import { Nodes, ON_LOOPBACK, type ClusterShape, type Placement } from "./nodes.ts";
@@ -380,4 +381,13 @@ test.skipIf(!isInstalled)("a proxy forgets that it could not reach the authority
   isAway = false;
   await agreed();
   await until(async () => !(await isTold()), { everyMs: 200 });
+});
+
+test.skipIf(!isInstalled)("a proxy loads the library for orders before it may hold an address", async () => {
+  const telling = `import { registerHooks } from "node:module";
+    registerHooks({ resolve: (name, from, next) => (name === "acme-client" && console.error("loads it"), next(name, from)) });`;
+  const NODE_OPTIONS = `--import=data:text/javascript,${encodeURIComponent(telling)}`;
+  await start({ proxies: 1, program: SOURCE_MAIN, environment: () => ({ NODE_OPTIONS }) });
+  await agreed(["proxy-1"]);
+  expect(nodes.log("proxy-1").split('"event":"listening"')[0]).toContain("loads it");
 });
