@@ -875,6 +875,15 @@ tests:
           series: 'hotspare_messages_refused_total{instance="b", job="hotspare-hosts", cluster="shop", code="HS_MESSAGE_BOOT"}',
           values: "0x12 40x8",
         }
+      - {
+          series: 'hotspare_messages_refused_total{instance="b", job="hotspare-hosts", cluster="shop", code="HS_MAIN_STALLED"}',
+          values: "0+10x20",
+        }
+      # A wrong secret that was corrected within a minute.
+      - {
+          series: 'hotspare_messages_refused_total{instance="b", job="hotspare-hosts", cluster="shop", code="HS_SIGNATURE_INVALID"}',
+          values: "0x12 40x8",
+        }
     alert_rule_test:
       - eval_time: 20m
         alertname: HotspareMessagesRefused
