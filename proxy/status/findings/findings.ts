@@ -89,7 +89,7 @@ function isAboutToMove({ id, state, next }: PoolStatus, { maintenance }: ProxySt
   return state === "waiting" && next !== null && maintenance === null && ms !== null && ms < AGREEMENT_MS;
 }
 
-function well({ pools, hosts }: JudgedView): Finding {
+function well({ pools, hosts, proxies }: JudgedView): Finding {
   const active = pools.filter(isActive);
   const [only] = active;
   if (only === undefined) {
@@ -102,7 +102,7 @@ function well({ pools, hosts }: JudgedView): Finding {
     detail:
       hosts.length < 2
         ? "There is no second host. If this one fails, requests wait until it is back."
-        : `${nextText(active)} ${whenText(active)}. No acknowledged write would be lost.`,
+        : `${nextText(active)} ${whenText(active, proxies.length)}. No acknowledged write would be lost.`,
     steps: [],
   };
 }
@@ -124,7 +124,7 @@ const QUICK_START_MS = 1000;
 const FEW_POOLS = 8;
 
 /** By the slowest pool. */
-function whenText(pools: readonly PoolStatus[]): string {
+function whenText(pools: readonly PoolStatus[], proxies: number): string {
   const next = pools.flatMap((pool) => pool.standbys.filter(({ host }) => host === pool.next));
   const entriesMs = Math.max(0, ...next.map((standby) => standby.entriesMs ?? 0));
   if (entriesMs > 0) return `after about ${spanText(entriesMs)} for new schema entries`;
@@ -132,7 +132,7 @@ function whenText(pools: readonly PoolStatus[]): string {
   if (startMs > QUICK_START_MS) return `after about ${spanText(startMs)} for the start of the server`;
   const most = Math.max(...[...Map.groupBy(pools, ({ primary }) => primary).values()].map(({ length }) => length));
   if (most > FEW_POOLS) return `up to ${most} pools, which may take half a minute or more on small machines`;
-  return next.some(({ lagMs }) => lagMs > CAUGHT_UP_MS)
-    ? "after catching up with the journal"
-    : "within about a second";
+  if (next.some(({ lagMs }) => lagMs > CAUGHT_UP_MS)) return "after catching up with the journal";
+  // One of two proxies is no majority, so it has to wait for the vote of a standby.
+  return `within about a second${proxies === 2 ? ", or some seconds if a proxy fails with it" : ""}`;
 }

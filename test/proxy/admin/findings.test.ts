@@ -70,6 +70,14 @@ describe("the status page begins with", () => {
     expect(detail({ lagMs: 60_000 })).toContain("after catching up with the journal");
   });
 
+  test("the longer wait if one of two proxies fails with the primary", () => {
+    const status = statusOf(followed());
+    const detail = (count: number): string | undefined =>
+      findings({ ...status, proxies: Array.from({ length: count }, () => status.proxies[0]!) })[0]?.detail;
+    expect(detail(2)).toContain("within about a second, or some seconds if a proxy fails with it.");
+    expect(detail(3)).toContain("within about a second.");
+  });
+
   test.each([
     ["up", "The disk of host-c is full."],
     ["down", "host-c does not answer; everything is served."],
