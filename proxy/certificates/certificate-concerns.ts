@@ -1,6 +1,8 @@
 /** Finds problems with certificates from an authority: refused, about to end, or not to be had. Pure. */
+import { spanText } from "../../shared/runtime/output/time-text.ts";
 import { lifetimeConcerns, type TlsConcern } from "../../shared/tls/tls-concerns.ts";
-import type { KnownCertificate, Refusal } from "../core/certificates/certificate-board.ts";
+import { waitAfterMs, type KnownCertificate, type Refusal } from "../core/certificates/certificate-board.ts";
+import { AFTER_RESTART_MS } from "./remembered-refusals.ts";
 
 export interface IssuedFacts {
   /** Names that need a certificate. */
@@ -28,7 +30,19 @@ export const certificateConcerns = ({
 const refusalOf = (name: string, refusal: Refusal | undefined): readonly TlsConcern[] =>
   refusal === undefined
     ? []
-    : [{ reason: `${KEY}: no new certificate for ${name}: ${refusal.reason}`, isRejected: false }];
+    : [
+        {
+          reason: `${KEY}: no new certificate for ${name}: ${refusal.reason} (${nextText(refusal)})`,
+          isRejected: false,
+        },
+      ];
+
+/** Names no time of day, because all proxies must use the same words. */
+function nextText({ count }: Refusal): string {
+  const waitMs = waitAfterMs(count);
+  const sooner = waitMs > AFTER_RESTART_MS ? `, or ${spanText(AFTER_RESTART_MS)} after it if a proxy restarts` : "";
+  return `attempt ${count}; this stays until the next one, about ${spanText(waitMs)} after it${sooner}`;
+}
 
 const timesOf = (name: string, known: KnownCertificate | undefined, nowMs: number): readonly TlsConcern[] =>
   known === undefined

@@ -7,7 +7,7 @@ import { waitAfterMs, type Refusal } from "../core/certificates/certificate-boar
 import type { NotedRefusal } from "./certificate-store.ts";
 
 /** After a restart it asks again that soon, because somebody may have mended something. Let's Encrypt accepts five refusals in an hour. */
-const AFTER_RESTART_MS = 15 * 60_000;
+export const AFTER_RESTART_MS = 15 * 60_000;
 
 export const notedRefusals = (refusals: ReadonlyMap<string, Refusal>, clock: Clock): readonly NotedRefusal[] =>
   [...refusals].map(([name, { of, count, reason, atMs }]) => {

@@ -106,7 +106,7 @@ const ordersOf = (concerns: readonly Concern[], around: Around): readonly Findin
       headline,
       detail: cause === reason ? `${reason}.` : `${reason}. ${cause}.`,
       steps: [order],
-      lines: linesOf(same, around),
+      lines: linesOf(same, around).map((line) => ({ ...line, mend: cure })),
     };
   });
 

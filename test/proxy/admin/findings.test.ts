@@ -536,6 +536,7 @@ describe("the status page begins with", () => {
     const [first] = findings({ ...status, proxies: status.proxies.map((proxy) => ({ ...proxy, certificates })) });
     expect(first).toMatchObject({ tone: "bad", detail: expect.stringContaining("ca.test cannot be reached") });
     expect(first?.steps[0]?.order).toContain("open connections to the authority");
+    expect(first?.lines).toMatchObject([{ mend: expect.stringContaining("open connections to the authority") }]);
   });
 
   test("each certificate that an authority refuses, with the cure, and one that has ended", () => {
