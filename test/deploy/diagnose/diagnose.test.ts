@@ -1055,3 +1055,10 @@ test("the doctor does not advise to remove a pool that another copy of the confi
   const lines = diagnose({ ...vaultIs({ unconfigured: [LOST] }), differences });
   expect(JSON.stringify(lines)).not.toContain("no configuration has");
 });
+
+test("doctor promises no other host where only one may serve", () => {
+  const promises = (of: DoctorFacts): boolean =>
+    diagnose(of).some(({ text }) => text.includes("another host can take"));
+  expect(promises(well)).toBe(true);
+  expect(promises(configIs({ hosts: config.hosts.slice(0, 1) }))).toBe(false);
+});

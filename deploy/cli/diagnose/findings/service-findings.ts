@@ -42,11 +42,7 @@ const FAR_BEHIND_MS = 3000;
 
 export function serviceFindings(facts: DoctorFacts): readonly FindingLine[] {
   const pools = facts.config.pools.flatMap(
-    (pool) =>
-      wanted(pool, facts) ?? [
-        ...served(pool, facts),
-        ...orOk(successors(pool, facts), SUBJECT, `pool ${pool.id}: another host can take it over`),
-      ],
+    (pool) => wanted(pool, facts) ?? [...served(pool, facts), ...successors(pool, facts)],
   );
   return [...behind(facts), ...fenced(facts), ...viewLines(facts, SUBJECT), ...pools, ...stranded(facts)];
 }
@@ -178,7 +174,7 @@ function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLin
     others.length > 0
       ? "the other findings say what each host lacks"
       : "start or repair another host, or bring one back with hotspare node online";
-  return [
+  const found = [
     ...(nobody
       ? [
           passingError(SUBJECT, `pool ${id}: no host could take it over now`, mend, {
@@ -191,6 +187,8 @@ function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLin
     ...alike(id, others, facts),
     ...others.flatMap((other) => lagging(id, other, maxLagMsOf(config) + FAR_BEHIND_MS + slowListingMs)),
   ];
+  // The check of the configuration warns of a single host.
+  return several ? orOk(found, SUBJECT, `pool ${id}: another host can take it over`) : found;
 }
 
 /** One finding for all hosts that lack the same. */
