@@ -194,5 +194,9 @@ function delayMsOf(name: string, after: string | number): number {
     );
   const ms = typeof after === "number" ? after : parseDuration(after);
   if (ms !== null && ms >= 0 && ms <= MAX_DELAY_MS) return Math.round(ms);
-  throw wrongJob(name, `after: found ${after}, expected a duration such as 10m, or milliseconds, up to 100 years`);
+  const found = typeof after === "string" && /^[\d.]+$/.test(after) ? `the text "${after}" without a unit` : after;
+  throw wrongJob(
+    name,
+    `after: found ${found}, expected a duration such as 10m, or a number of milliseconds, up to 100 years`,
+  );
 }

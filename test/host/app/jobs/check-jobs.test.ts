@@ -50,6 +50,7 @@ test.each<readonly [string, unknown, object, string]>([
   ["mail", run, {}, "its data is a function"],
   ["mail", { hash: Promise.resolve("x") }, {}, "`hash` is a promise. Is an `await` missing?"],
   ["mail", null, { delay: "10m" }, "found option delay, accepted are key, after, priority"],
+  ["mail", null, { after: "10" }, 'after: found the text "10" without a unit'],
   ["mail", null, { after: "soon" }, "after: found soon, expected a duration such as 10m"],
   ["mail", null, { after: Date.UTC(2027, 0) }, "looks like a date"],
   ["mail", null, { priority: 0.5 }, "priority: found 0.5, expected a whole number"],
