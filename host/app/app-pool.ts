@@ -99,9 +99,10 @@ export class AppPool implements Pool {
     if (typeof from !== "string") return this.#track("pool.write", from, run, { trace });
     const [request, content] = [PoolCalls.present?.request ?? null, PoolCalls.present?.content ?? null];
     if (PoolCalls.present?.mayRepeat === true) slips.keyed("key", from, () => placeOfCall(trace, null), request);
+    const handling = PoolCalls.present && new WeakRef(PoolCalls.present);
     const runWithKey = async (): Promise<WriteResult<T>> => {
       const written = await run();
-      const use = { work: String(nameOrRun), request, content };
+      const use = { work: String(nameOrRun), request, content, handling };
       slips.keys.written(from, written.replayed, () => placeOfCall(trace, null), use);
       return written;
     };

@@ -31,6 +31,8 @@ export interface KeyUse {
   readonly request?: string | null;
   /** A hash of that request with its body; absent: unknown. */
   readonly content?: string | null;
+  /** Stands for this run of its handler. It is weak, because a remembered key must keep no body in memory. */
+  readonly handling?: WeakRef<object> | null;
 }
 
 export class DoubtfulKeys {
@@ -73,6 +75,7 @@ export class DoubtfulKeys {
     if (isReplay && first !== undefined) {
       if (first.work !== use.work) return "was used for another write";
       if (first.content && use.content && first.content !== use.content) return "was used for another request";
+      if (isSameHandling(first, use)) return "was used before in this request";
       // Values may differ in the retry of a job, such as the time. Other jobs may mean the same write.
       if (first.job && use.job && first.job.id !== use.job.id && first.job.values !== use.job.values)
         return "was used for other values in another job";
@@ -84,6 +87,12 @@ export class DoubtfulKeys {
     return null;
   }
 }
+
+/** The messages of a WebSocket all belong to one GET, and a client may well send one of them again. */
+const isSameHandling = (first: KeyUse, { handling, request }: KeyUse): boolean =>
+  WRITING_REQUEST.test(request ?? "") &&
+  handling?.deref() !== undefined &&
+  handling.deref() === first.handling?.deref();
 
 function flawOf(key: string, request: string | null): string | null {
   if (OF_NOTHING.test(key)) return "lacks a value";

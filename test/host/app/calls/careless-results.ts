@@ -26,6 +26,11 @@ export const carelessResults: App = async (app, { pool }) => {
   app.post<{ Params: { user: string } }>("/basket/:user", (request) =>
     pool.write(`basket ${request.params.user}`, (db) => db.prepare(INSERT).run(`basket ${String(request.body)}`)),
   );
+  app.post<{ Params: { id: string } }>("/cart/:id", async (request) => {
+    for (const item of String(request.body).split(","))
+      await pool.write(`cart ${request.params.id}`, (db) => db.prepare(INSERT).run(`cart ${item}`));
+    return "ok";
+  });
   app.post("/late-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       db.prepare(INSERT).run("sold");

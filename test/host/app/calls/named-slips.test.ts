@@ -73,6 +73,14 @@ it("the log names a key that another request uses again, also if no proxy has gi
   expect(logged).toMatchObject([{ reason: expect.stringContaining('"basket ann" was used for another request') }]);
 });
 
+it("the log names a key that a loop in one request uses again, and none that a client's retry does", async () => {
+  const order = async (id: number, body: string): Promise<string> =>
+    await (await fetch(`${careless.address}/cart/${id}`, { method: "POST", body })).text();
+  expect([await order(1, "x"), await order(1, "x"), await order(2, "y,z")]).toEqual(["ok", "ok", "ok"]);
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ reason: expect.stringContaining('"cart 2" was used before in this request') }]);
+});
+
 it("the log names a write that refuses the client after it has changed rows, and none that has changed nothing", async () => {
   expect([await post("/idle-refusal"), await post("/late-refusal")]).toEqual(["409", "409"]);
   await until(() => logged.length > 0);
