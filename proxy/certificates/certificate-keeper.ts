@@ -284,11 +284,14 @@ export class CertificateKeeper {
   async #adopt(found: StoredCertificate, from: string): Promise<void> {
     const { name, known } = found;
     if (!isBetter(known, this.#certificates.get(name)?.known, this.#authority)) return;
-    // A proxy that restarts must show what clients have seen before.
+    // The disk comes first, so that a proxy that restarts has what its clients have seen.
+    const { keyId } = this.#seal;
     await this.#keep(found);
     const present = this.#certificates.get(name);
     if (present !== undefined && !isBetter(known, present.known, this.#authority)) return await this.#keep(present);
     this.#certificates.set(name, found);
+    // `#followSecret` has missed this certificate if the secret changed during the write.
+    if (keyId !== this.#seal.keyId) void this.#keep(found);
     // Another proxy has reached the authority, and this one may not ask it again for months.
     this.#silence = null;
     logCertificate(this.#options.log, { name, from, until: new Date(known.endMs).toISOString() });
