@@ -278,7 +278,7 @@ groups:
           runbook: docs/monitoring.md#proxies-disagree-for-long
       - alert: HotspareMessagesRefused
         # A host that starts is busy, and a node that has restarted gets messages for its last start.
-        # A host that hangs has alerts of its own. The second line ends the wait when the refusals have ended.
+        # A host that hangs has alerts of its own. The second condition keeps the alert silent after a short burst.
         expr: >-
           increase(hotspare_messages_refused_total{code!~"HS_OPERATION_BUSY|HS_MESSAGE_BOOT|HS_MAIN_STALLED"}[10m]) > 10
           and increase(hotspare_messages_refused_total[4m]) > 0

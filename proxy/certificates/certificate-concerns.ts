@@ -40,8 +40,8 @@ const refusalOf = (name: string, refusal: Refusal | undefined): readonly TlsConc
 /** Names no time of day, because all proxies must use the same words. */
 function nextText({ count }: Refusal): string {
   const waitMs = waitAfterMs(count);
-  const sooner = waitMs > AFTER_RESTART_MS ? `, or ${spanText(AFTER_RESTART_MS)} after it if a proxy restarts` : "";
-  return `attempt ${count}; this stays until the next one, about ${spanText(waitMs)} after it${sooner}`;
+  const sooner = waitMs > AFTER_RESTART_MS ? `, a restarted proxy after ${spanText(AFTER_RESTART_MS)}` : "";
+  return `attempt ${count}; the proxies try again about ${spanText(waitMs)} after that attempt${sooner}`;
 }
 
 const timesOf = (name: string, known: KnownCertificate | undefined, nowMs: number): readonly TlsConcern[] =>

@@ -2,7 +2,7 @@
  * Keeps the certificates of one proxy on its disk, encrypted, and what the authority refused. So a proxy that starts anew
  * has its certificates at once, and does not ask more often than one that runs.
  *
- * Only the start reads, and waits for the disk. Writes never hold the proxy up, because it would lose its floating addresses.
+ * The proxy reads only at its start. It writes in the background, because a pause would cost it its floating addresses.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -18,8 +18,8 @@ const POLLS = { backoffAttempts: 20, backoffMin: 500, backoffMax: 8000 };
 const HTTP = "http-01";
 
 /**
- * Loads the library, which takes long enough for another proxy to take the floating addresses. So a proxy with an authority
- * calls it before it holds any, and other proxies never.
+ * Loads the library. A proxy sends no beats meanwhile, and another one would take its floating addresses. So a proxy with
+ * an authority calls this at its start, before it holds any.
  */
 export const prepareOrders = (): Promise<typeof acme> => import("acme-client").then((library) => library.default);
 

@@ -37,7 +37,7 @@ function headline({ pool, primary, failsOver, successor }: PoolForecast): string
 }
 
 function pauseText({ when, parts, totalMs }: Pause, { writesRefused, catchesUp }: PoolForecast): string {
-  const wait = `${writesRefused === null ? "writes" : "reads"} wait${catchesUp ? " for that, and then" : ""}`;
+  const wait = `${writesRefused === null ? "writes" : "reads"} wait${catchesUp ? " for that backlog, plus" : ""}`;
   const what = when === "process" ? "if the processes are killed" : "if the machines disappear silently";
   const figures = parts.map(({ what: part, ms, from }) => `${part} ${Math.round(ms)} ms (${from})`);
   return `${what}, ${wait} about ${Math.round(totalMs)} ms: ${figures.join(", ")}`;

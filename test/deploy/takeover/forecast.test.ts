@@ -138,7 +138,7 @@ describe("the forecast of the successor names", () => {
     expect(found).toMatchObject({ successor: "host-b", catchesUp: true });
     const text = forecastText([found], []);
     expect(text).toContain("host-b has not caught up: it must first apply 8700 records");
-    expect(text).toMatch(/writes wait for that, and then about \d+ ms/);
+    expect(text).toMatch(/writes wait for that backlog, plus about \d+ ms/);
     expect(text).not.toMatch(/wait about/);
   });
 
