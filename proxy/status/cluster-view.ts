@@ -146,13 +146,14 @@ function poolView(seen: SeenPool, heard: Heard) {
     ...seen,
     state: entering === null ? (problem?.state ?? (broken === null ? state : "failing")) : "taking-over",
     slot: own?.slot ?? null,
-    standbys: standbys.map(({ host, slot, lagMs, entriesMs, program }) => {
+    standbys: standbys.map(({ host, slot, lagMs, entriesMs, schemaProblem, program }) => {
       const start = program?.state === "answers" ? null : likelyStart(own?.program ?? null, host);
       return {
         host,
         slot,
         lagMs,
-        ...(entriesMs !== undefined && { entriesMs }),
+        // The time is that of an earlier trial, with rows that still suited the entries.
+        ...(entriesMs !== undefined && schemaProblem === undefined && { entriesMs }),
         ...(start !== null && { startMs: start.ms }),
       };
     }),

@@ -316,6 +316,14 @@ describe("the status page begins with", () => {
     expect(findings(statusOf(world)).map(({ headline }) => headline)).toEqual(["host-b and host-c need a look."]);
   });
 
+  test("no time for the schema entries of a standby on which they have failed since their trial", () => {
+    const world = followed().after(100);
+    const tried = { fence: fence(A, 1), entriesMs: 4000 };
+    world.heard(B, report(B, { ...tried, schemaProblem: "entry b: UNIQUE constraint failed" }));
+    world.heard(C, report(C, tried));
+    expect(statusOf(world).pools[0]?.standbys.map(({ entriesMs }) => entriesMs)).toEqual([undefined, 4000]);
+  });
+
   test("the advice to wait while standbys try a schema entry, because the doctor would find nothing", () => {
     const untried = "it still tries schema entry orders on a copy of its state";
     const world = followed().after(100);
