@@ -129,6 +129,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   }
   // First, because a run that is interrupted later leaves a cluster, whose next run makes no data.
   const made = isNewPool ? madeData(options) : [];
+  const secret = notesOnSecret(planned);
   const { config } = await initialised({ file, template, env, random, clock }).catch((error: unknown) => {
     throw withoutVault(isNew ? withRest(error, planned) : error, planned);
   });
@@ -150,6 +151,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
       : [
           ...notesOn(planned, options),
           ...rewritten,
+          ...secret,
           ...made,
           ...missingModules(config),
           ...patternRoutes(config.pools),
@@ -174,6 +176,12 @@ function madeData({ data }: ServerOptions): readonly string[] {
   mkdirSync(data, { recursive: true });
   return [`created the folder ${resolve(data)}, because there was none`];
 }
+
+/** Call it before `initCluster`, which makes a secret that is missing. */
+const notesOnSecret = ({ secret }: Config): readonly string[] =>
+  "file" in secret && !existsSync(secret.file)
+    ? [`created the secret ${secret.file}, because there was none. Nodes that have another secret reject this one`]
+    : [];
 
 /** A person may have wanted the cluster of the working folder, because other commands use that one. */
 function notesOnOther(file: string): readonly string[] {

@@ -79,6 +79,15 @@ test("up accepts --load beside a server if the documents go to another pool", as
   expect(config.pools).toHaveLength(2);
 });
 
+test("up says that it has replaced a secret that was deleted, and only then", async () => {
+  const folder = await cluster();
+  const secret = join(folder, "cluster.key");
+  const notes = async (): Promise<string> => (await prepareFolder({ folder }, SILENT)).notes.join("\n");
+  rmSync(secret);
+  expect(await notes()).toContain(`created the secret ${secret}, because there was none`);
+  expect(await notes()).not.toContain("secret");
+});
+
 test("up refuses a data folder that contains the cluster's, or lies in it, also by a link, and makes nothing", async () => {
   const folder = newFolder();
   const project = dirname(folder);
