@@ -2,8 +2,13 @@
 import { readFileSync } from "node:fs";
 import { HotspareError } from "../errors.ts";
 
-/** Returns a version such as `0.1.0`. Reads files, so call it once. */
-export function programVersion(): string {
+/** Read at once, because an upgrade may replace the file while this program runs. */
+const VERSION = readVersion();
+
+/** Returns a version such as `0.1.0`. */
+export const programVersion = (): string => VERSION;
+
+function readVersion(): string {
   let place = new URL(".", import.meta.url);
   for (;;) {
     const version = versionIn(new URL("package.json", place));
