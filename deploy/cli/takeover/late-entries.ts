@@ -41,8 +41,9 @@ function shortestWait({ config, differences }: WaitLimits, pool: string): { wait
   return others.reduce((shortest, one) => (one.waitMs < shortest.waitMs ? one : shortest), own);
 }
 
+/** A command that named the host during its trial gets this advice, too: nobody knew the time then. */
 export const lateAdvice = (pool: PoolId, host: string): string =>
-  `Raise park.wait first. If requests may fail, name the host: hotspare switchover --pool ${pool} --to ${host}`;
+  `Raise park.wait first. If requests may fail, name the host now that its trial has ended: hotspare switchover --pool ${pool} --to ${host}`;
 
 /** Returns a sentence for people; `null`: the entries are short, or no old host suggests that there are old proxies. */
 export function cutEntries(

@@ -104,7 +104,7 @@ test.each([[["--to", "host-b"]], [[]]])("switchover %j refuses if the trial that
   const standby = nodes.reports.get("host-b")?.pools[0];
   for (const host of ["host-b", "host-c"]) nodes.report(host, { ...standby, untried: "it still tries schema entry a" });
   const { err } = await switchoverWhile(args, () => nodes.report("host-b", { ...standby, entriesMs: 70_000 }));
-  expect([err, moves()]).toEqual([expect.stringContaining("Raise park.wait first"), []]);
+  expect([err, moves()]).toEqual([expect.stringMatching(/Raise park\.wait first.* now that its trial has ended/), []]);
 });
 
 test.each<Partial<PoolReport>>([{ role: "offline", unfit: "offline" }, { unfit: "Cannot apply the schema entry a" }])(
