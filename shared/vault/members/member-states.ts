@@ -215,12 +215,11 @@ function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, he
     // An empty folder in the place of an intact disk would throw a good copy away.
     const lost = 'Only a disk that is really lost is replaced: see docs/vault.md, "Replacing a disk"';
     const disks = silent.every(isLate) ? "look whether their disks hang (dmesg). If not, " : "";
+    const allSay = (...forms: readonly RegExp[]): boolean =>
+      isLost && silent.length > 1 && silent.every(({ problem }) => forms.some((form) => form.test(problem ?? "")));
+    if (allSay(CONNECTED)) return `their machines accept connections: ${disks}${start}`;
     // One machine without a way to all others is more likely than several that are gone at once.
-    if (
-      isLost &&
-      silent.length > 1 &&
-      silent.every(({ problem }) => [NO_WAY, LATE].some((form) => form.test(problem ?? "")))
-    )
+    if (allSay(NO_WAY, LATE))
       return `check the network of ${here} first: none of them can be reached from it. If it works, ${disks}${start}`;
     if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
     const units = silent.map(({ id }) => `hotspare-member@${id}`).join(", or ");
@@ -258,6 +257,9 @@ const NO_WAY = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|ETIMED
 
 /** The system still accepts connections for a process that was stopped. */
 const LATE = /^no (?:welcome|answer) within /;
+
+/** The connection is new, so the network works. An answer may also be missing on one that was cut since. */
+const CONNECTED = /^no welcome within /;
 
 export const isLate = ({ problem }: MemberState): boolean => LATE.test(problem ?? "");
 

@@ -112,10 +112,18 @@ describe("the doctor, about the members of the vault", () => {
     expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^renew .* for host-b and proxy-3\./);
   });
 
-  it("suspects it, too, if a firewall lets no answer of the others through", () => {
+  it.each(["no connection to 10.0.0.2:7300 within 3000 ms", "no answer within 3000 ms"])(
+    "suspects it, too, if a firewall lets no answer of the others through: %s",
+    (problem) => {
+      const members = [member("host-a"), ...["host-b", "proxy-3"].map((id) => member(id, "silent", { problem }))];
+      expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^check the network of this machine first/);
+    },
+  );
+
+  it("blames no network if the machines of the others accept connections", () => {
     const late = { problem: "no welcome within 3000 ms" };
     const members = [member("host-a"), member("host-b", "silent", late), member("proxy-3", "silent", late)];
-    expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^check the network of this machine first/);
+    expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^their machines accept .*whether their disks hang/);
   });
 
   it("says to wait, and blames no network, while hosts have not yet seen the vault that init has made", () => {
