@@ -274,10 +274,14 @@ function hostFindings({ host, report, refusal, unreached }: HostFacts, facts: Do
   if (unreached !== null && report !== null && report.mainTickAgeMs >= facts.config.health.hangMs)
     return [runsEntry(id, facts.status) ? entering(id) : hung(id, report)];
   // A host listens there as soon as it has its vault.
-  return unreached === null
+  return unreached === null || stillListensElsewhere({ ...report, id })
     ? []
     : [blocked(id, advertise, unreached, { follows: [[trouble.vault, trouble.unwritable(id)]] })];
 }
+
+/** The node has not opened the address of the file yet. The check of the configuration asks for its restart. */
+const stillListensElsewhere = (node: { readonly id: string; readonly pendingRestart?: readonly string[] }): boolean =>
+  node.pendingRestart?.some((key) => key.endsWith(`[${node.id}].listen`)) === true;
 
 const entering = (id: string): FindingLine =>
   passingError(SUBJECT, `${id} accepts no connection, because a schema entry keeps it busy`, awaitEntry(id), {
@@ -326,14 +330,16 @@ function proxyFindings({ proxy, refusal, unreached }: ProxyFacts, facts: DoctorF
       : [refusalFinding(id, refusal, { at: formatAddress(gossip), key: "gossip", unreached }, facts)];
   // Its admin listener is as silent.
   if (refusal?.cause === "silent" && (unreached !== null || LATE.test(refusal.reason))) return refused;
-  const admin = own.has(id) ? (status.proxies.find((one) => one.id === id)?.reason ?? null) : null;
+  const seen = status.proxies.find((one) => one.id === id);
+  const admin = own.has(id) ? (seen?.reason ?? null) : null;
   // A firewall may refuse connections, too, but not those to the admin address from its own machine.
   if (refusal?.cause === "silent" && THERE.test(refusal.reason) && THERE.test(admin ?? ""))
     return [...refused, strangerAt(id, advertise)];
   const isClosed = refusal === null && unreached === "refused";
+  const isOpen = unreached === null || (refusal === null && stillListensElsewhere({ ...seen, id }));
   return [
     ...refused,
-    ...(unreached === null ? [] : [isClosed ? closed(id, advertise) : blocked(id, advertise, unreached)]),
+    ...(isOpen ? [] : [isClosed ? closed(id, advertise) : blocked(id, advertise, unreached)]),
     ...(admin === null
       ? []
       : [passingError(SUBJECT, `${id} does not answer as it should at its admin address: ${admin}`, STRANGER)]),
