@@ -207,6 +207,8 @@ export interface HolderState {
   /** All holders as text, and since when that is so. */
   readonly layout: string;
   readonly layoutMs: number;
+  /** Since when the layout has been so, and its host has written to the vault. Requests may wait for that longer than a move lets them. */
+  readonly calmMs: number;
 }
 
 const UNFIT: HolderFitness = { ready: false, routed: false, leaving: false, shares: [], able: [] };
@@ -240,6 +242,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   seenMs: nowMs,
   layout: "",
   layoutMs: nowMs,
+  calmMs: nowMs,
 });
 
 /** Returns how long that proxy may be silent. */

@@ -64,11 +64,12 @@ export function dueEvenMove(
 ): string | null {
   const move = evenMove(members, rules);
   if (move?.to.id !== rules.self || layoutOf(members, rules.addresses) !== state.layout) return null;
+  if (state.idleMs > 0) return null;
   const { address } = move;
   const isOffered = members.some(
     ({ claims, fitness }) =>
       claims.has(address) && fitness.shares.some((one) => one.address === address && one.to === rules.self),
   );
-  const calmMs = rules.byCommand?.includes(address) === true ? EVEN_MS : 2 * EVEN_MS;
-  return isOffered || nowMs - state.layoutMs >= calmMs ? address : null;
+  const neededMs = rules.byCommand?.includes(address) === true ? EVEN_MS : 2 * EVEN_MS;
+  return isOffered || nowMs - state.calmMs >= neededMs ? address : null;
 }

@@ -24,7 +24,7 @@ const AROUND_EVEN_MS = 2000;
 
 /** Returns the address of this proxy that another one is about to take, to make the shares even; `null`: none. */
 export function nextEvenMove(state: HolderState, rules: HolderRules): { address: string; to: string } | null {
-  if (Math.abs(state.seenMs - state.layoutMs - EVEN_MS) > AROUND_EVEN_MS) return null;
+  if (Math.abs(state.seenMs - state.calmMs - EVEN_MS) > AROUND_EVEN_MS) return null;
   const move = evenMove(membersOf(state, state.seenMs, rules), rules);
   return move !== null && state.claims.has(move.address) ? { address: move.address, to: move.to.id } : null;
 }

@@ -104,6 +104,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
     terms,
     layout,
     layoutMs: layout === told.layout ? told.layoutMs : nowMs,
+    calmMs: layout === told.layout && told.idleMs === 0 ? told.calmMs : nowMs,
   };
 }
 

@@ -422,6 +422,23 @@ describe("the holder of a floating address", () => {
     expect(expected.map(() => (world.run(31_000), world.takeovers.length))).toEqual(expected);
   });
 
+  it.each([true, false])("stays while the vault hangs, and evens the shares later (offered: %s)", (canShare) => {
+    const world = Object.assign(settled(2, 2), { canShare });
+    world.kill(FIRST);
+    world.run(CALM_MS);
+    world.start(FIRST);
+    world.run(24_000);
+    for (const id of world.ids) world.change(id, { writes: false });
+    world.run(90_000);
+    expect(world.layout()).toEqual([[SECOND], [SECOND]]);
+    for (const id of world.ids) world.change(id, { writes: true });
+    // The requests that have waited get their answers first.
+    world.run(20_000);
+    expect(world.layout()).toEqual([[SECOND], [SECOND]]);
+    world.run(canShare ? 12_000 : 42_000);
+    expect(world.layout()).toEqual([[SECOND], [FIRST]]);
+  });
+
   it("stays if a proxy that was cut off reaches its hosts before it hears beats", () => {
     const world = Object.assign(settled(), { byCommand: ["10.0.0.100"], cut: new Set([THIRD]) });
     world.change(THIRD, NO_HOST);
