@@ -9,6 +9,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { decodeUtf8 } from "../decode-utf8.ts";
 import { HotspareError, reasonOf } from "../errors.ts";
 import { parsePoolId } from "../ids.ts";
+import { foreignFileProblem } from "../vault/access-problem.ts";
 import { acmeOf, issuedIn } from "./acme-of.ts";
 import type { Config, PoolConfig, ProxyConfig, SecretSource, TlsConfig, TlsFiles } from "./settings/config.ts";
 import type { Section } from "./settings/section.ts";
@@ -93,7 +94,9 @@ export function reasonWithUser(error: unknown): string {
 
 function unreadable(file: string, error: unknown): HotspareError {
   const { code } = error as NodeJS.ErrnoException;
-  const reason = code === "ENOENT" ? `the file does not exist. ${cureOfAbsent(file)}` : reasonWithUser(error);
+  const foreign = code === "EACCES" ? foreignFileProblem(file) : null;
+  const reason =
+    code === "ENOENT" ? `the file does not exist. ${cureOfAbsent(file)}` : (foreign ?? reasonWithUser(error));
   return new HotspareError("HS_CONFIG_UNREADABLE", { file, reason }, { cause: error });
 }
 

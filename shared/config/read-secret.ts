@@ -8,6 +8,7 @@ import { open } from "node:fs/promises";
 import { HotspareError, isDenied, reasonOf } from "../errors.ts";
 import type { SecretSource } from "./settings/config.ts";
 import { parseSecretText, type SecretEntries } from "./secret-text.ts";
+import { foreignFileProblem } from "../vault/access-problem.ts";
 import type { Env } from "./env-substitution.ts";
 
 const MAX_TEXT_BYTES = 4096;
@@ -94,7 +95,7 @@ const textOf = (bytes: Buffer, length: number): string =>
 /** A wrong owner is no fault of the configuration either, so a node waits until somebody has corrected it. */
 function unreadable(source: string, error: unknown, retry = isDenied(error)): HotspareError {
   const absent = (error as NodeJS.ErrnoException).code === "ENOENT";
-  const reason = absent ? NO_FILE : reasonOf(error);
+  const reason = absent ? NO_FILE : ((isDenied(error) ? foreignFileProblem(source) : null) ?? reasonOf(error));
   return new HotspareError("HS_SECRET_UNREADABLE", { source, reason }, { cause: error, retry });
 }
 

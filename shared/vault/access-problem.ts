@@ -73,6 +73,20 @@ export function accessProblem(
   }
 }
 
+/**
+ * Returns the reason and the cure for a file of another user in a folder of this one, as after `sudo cp`. Running the command as
+ * another user would not help the nodes. `null`: it is not so, or nobody can tell.
+ */
+export function foreignFileProblem(file: string, user = thisUser()): string | null {
+  try {
+    const found = statSync(file);
+    if (user === null || found.uid === user.uid || statSync(dirname(file)).uid !== user.uid) return null;
+    return `${owned(file, found, user, "this process runs as")}${CURE}chown ${idsOf(user)} ${quoted(file)}`;
+  } catch {
+    return null;
+  }
+}
+
 /** Returns the folder, or the one in which it would be made. */
 export const nearest = (folder: string): string =>
   existsSync(folder) || dirname(folder) === folder ? folder : nearest(dirname(folder));

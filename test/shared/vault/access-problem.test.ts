@@ -2,8 +2,10 @@ import { chmodSync, chownSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { loadConfig } from "../../../shared/config/load-config.ts";
+import { readSecret } from "../../../shared/config/read-secret.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { accessProblem, CURE } from "../../../shared/vault/access-problem.ts";
+import { accessProblem, CURE, foreignFileProblem } from "../../../shared/vault/access-problem.ts";
 import { dataFailure } from "../../../shared/vault/data-failure.ts";
 import { problemOf } from "../../../shared/wire/problem.ts";
 
@@ -42,6 +44,25 @@ describe.skipIf(process.geteuid?.() !== 0)("the reason why a node may not use it
         );
     },
   );
+
+  it.each([
+    ["configuration", (file: string) => loadConfig(file, {})],
+    ["secret", (file: string) => readSecret({ file }, {})],
+  ])("a %s that root has copied into a folder of the node is named with its owner and a chown", (_, read) => {
+    const file = join(data, "copied");
+    writeFileSync(file, "", { mode: 0o600 });
+    process.seteuid?.(NODE.uid);
+    try {
+      expect(() => read(file)).toThrow(new RegExp(`belongs to root \\(0\\) with mode 0600.*chown 12345:\\d+ ${file}`));
+    } finally {
+      process.seteuid?.(0);
+    }
+  });
+
+  it("a file in a folder of the node is not given to a person who runs a command", () => {
+    writeFileSync(join(data, "copied"), "", { mode: 0o600 });
+    expect(foreignFileProblem(join(data, "copied"), { uid: 1000, gids: [1000] })).toBeNull();
+  });
 
   it("a client learns nothing of users and modes", () => {
     chownSync(data, 0, 0);
