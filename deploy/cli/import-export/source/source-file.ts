@@ -40,7 +40,7 @@ const PACKERS = { gzip: "1f8b", zip: "504b0304", zstd: "28b52ffd", xz: "fd377a58
 const DUMP = /^\s*(?:--|\/\*|(?:pragma|begin|create|insert|drop)[\s;])/i;
 
 const MAY_NOT_READ =
-  "The user of this command may not read it, or enter its folder. Copy it to a place such as /tmp, or run the command as root";
+  "The user of this command may not read it, or enter its folder. Run the command as root, or give that user a copy (chown) in a place such as /tmp";
 
 export class SourceFile {
   readonly file: string;
