@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { loadConfig } from "../../../shared/config/load-config.ts";
+import type { Config } from "../../../shared/config/settings/config.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { initCluster } from "../init/init-cluster.ts";
 import type { CommandContext } from "../terminal/command.ts";
@@ -9,12 +10,20 @@ import { LocalNode } from "./local-node.ts";
 
 const STOP_WAIT_MS = 10_000;
 
-/** @returns a function that stops them. */
-export async function startLocalMembers(folder: string, context: CommandContext): Promise<() => Promise<void>> {
+/**
+ * @param check may refuse the cluster before a member starts, and before its log is made.
+ * @returns a function that stops them.
+ */
+export async function startLocalMembers(
+  folder: string,
+  context: CommandContext,
+  check?: (config: Config) => Promise<void>,
+): Promise<() => Promise<void>> {
   const file = resolve(folder, "hotspare.yaml");
   const config = existsSync(file) ? loadConfig(file, context.env) : null;
   if (config === null || config.vault.members.length === 0) return () => Promise.resolve();
   const { env, clock, random, program, warn } = context;
+  await check?.(config);
   // Members need the secret.
   await initCluster({ file, template: "", env, random, clock });
   const here = await nodesOnThisMachine(config, thisMachine(clock));

@@ -21,7 +21,7 @@ import type { LocalNode } from "./local-node.ts";
 import { LocalNodes } from "./local-nodes.ts";
 import type { LogSummary } from "../events/summary.ts";
 import { watchNpmParent } from "./npm-parent.ts";
-import { prepareFolder, type FolderOptions, type PreparedFolder } from "./prepare-folder.ts";
+import { prepareFolder, requireStopped, type FolderOptions, type PreparedFolder } from "./prepare-folder.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { UpReport, withShortPaths } from "./up-report.ts";
 import { deletedCluster, hasServerData, isDeleted } from "./damaged-folder.ts";
@@ -43,7 +43,7 @@ const PATIENCE_MS = 60_000;
 
 /** @throws {HotspareError} as `prepareFolder`; HS_NODE_ENDED; HS_INTERNAL if an acknowledged write is lost. */
 export async function localRun(options: UpOptions, context: CommandContext): Promise<void> {
-  const stopMembers = await startLocalMembers(options.folder, context);
+  const stopMembers = await startLocalMembers(options.folder, context, (found) => requireStopped(found, context));
   try {
     const { config, chosen, notes } = await prepareFolder(options, context);
     const { sockets } = await openCommandNetworks(config, ["public", "admin", "control", "data"], context);

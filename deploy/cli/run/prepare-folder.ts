@@ -120,7 +120,7 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   if (isNew && options.run === undefined) refuseServerData(planned);
   const { notes: omitted, ...chosen } = await nodesToStart(planned, clock);
   lockServerData(planned, isNewPool ? "name another folder with --data" : `write another folder into ${file}`);
-  await checkPorts(chosen, isNew ? "Choose another block with --port" : `Its ports are in ${file}`);
+  await checkPorts(chosen, isNew ? "Choose another block with --port" : portsIn(planned));
   // Only now: the cluster does not run.
   const rewritten = corrected === null ? [] : [await writeCorrection(file, corrected, env)];
   if (replaced !== null) {
@@ -160,6 +160,13 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
         ],
   };
 }
+
+/** @throws {HotspareError} HS_PORT_TAKEN, usually because the cluster runs already. */
+export async function requireStopped(config: Config, { clock }: CommandContext): Promise<void> {
+  await checkPorts(await nodesToStart(config, clock), portsIn(config));
+}
+
+const portsIn = ({ file }: Config): string => `Its ports are in ${file}`;
 
 /** The members of the vault have just been started. */
 async function initialised(options: InitOptions): Promise<Initialised> {

@@ -4,6 +4,7 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -11,8 +12,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
+import { createServer } from "node:net";
 import { dirname, join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { initCluster } from "../../../deploy/cli/init/init-cluster.ts";
 import { localClusterText, PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
 import { prepareFolder, usualFolder } from "../../../deploy/cli/run/prepare-folder.ts";
@@ -77,6 +80,25 @@ test("up accepts --load beside a server if the documents go to another pool", as
   const folder = await cluster(`${SERVER}  - { id: documents, routes: [{ path: /spaces }] }\n`);
   const { config } = await prepareFolder({ folder, load: true }, SILENT);
   expect(config.pools).toHaveLength(2);
+});
+
+test("up starts no member of the vault beside a cluster that runs, and leaves no file", async () => {
+  const folder = newFolder();
+  const ports = await freePorts(11);
+  const taken = createServer().listen(ports.at(-1), "127.0.0.1");
+  onTestFinished(() => void taken.close());
+  await once(taken, "listening");
+  const at = (...keys: string[]): string => keys.map((key) => `${key}: "127.0.0.1:${ports.pop()}"`).join(", ");
+  const hosts = ["host-a", "host-b", "host-c"];
+  const config = `cluster: test
+vault: { members: [${hosts.join(", ")}] }
+proxies: [{ id: proxy-1, ${at("listen", "admin")} }]
+hosts: [${hosts.map((host) => `{ id: ${host}, ${at("listen", "control", "member")}, data: ./${host} }`).join(", ")}]
+`;
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, "hotspare.yaml"), config);
+  expect((await hotspare(["up", "--folder", folder])).err).toContain("HS_PORT_TAKEN");
+  expect(readdirSync(folder)).toEqual(["hotspare.yaml"]);
 });
 
 test("up says that it has replaced a secret that was deleted, and only then", async () => {
