@@ -24,6 +24,7 @@ const Mark = Type.Object({
 type Mark = Static<typeof Mark>;
 
 const MAX_BYTES = 4096;
+const OTHER_BACKUPS = "it has other backups than before. Is the right disk mounted, and do all hosts share it?";
 
 export interface PlaceOptions {
   readonly vault: Vault;
@@ -54,7 +55,7 @@ export async function claimPlace({ vault, backup, to, cluster, isEncrypted, rand
       to,
       found === null
         ? "the backups that were there are gone, as this machine sees it. Is the disk mounted, and do all hosts share it? If they were deleted on purpose, name another folder or prefix"
-        : "it has other backups than before. Is the right disk mounted?",
+        : OTHER_BACKUPS,
     );
   const mark: Mark = found ?? {
     format: 1,
@@ -71,6 +72,8 @@ export async function claimPlace({ vault, backup, to, cluster, isEncrypted, rand
   // Another host may have marked the place at the same time.
   const settled = (await readMark(backup, placeFileName)) ?? mark;
   await createFile(vault, remembered, Buffer.from(`${JSON.stringify(settled)}\n`));
+  // Or it has marked a folder of the same name on its own machine.
+  if (((await readMark(vault, remembered)) ?? settled).id !== settled.id) throw unusable(to, OTHER_BACKUPS);
 }
 
 /** Returns whose backups are there; `null`: there are none. @throws {HotspareError} HS_VAULT_IO */
