@@ -34,7 +34,7 @@ const rows: readonly Row[] = [
     [...same("a", "b"), ...other([lacks("main"), begins("shop")], "c")],
     { main: 8, shop: 2 },
     "both copies lack data: hotspare.yaml lacks pool main, which has 8 writes, and that of c lacks pool shop, which has 2 writes",
-    "decide which pool is to be served. For main, write id: main in place of id: shop in hotspare.yaml, and make the rest of that entry as it is at c. For shop, copy hotspare.yaml to the machines of c",
+    "decide which pool is to be served, and not by these numbers: a whole import counts as a few writes. For main, write id: main in place of id: shop in hotspare.yaml, and make the rest of that entry as it is at c. For shop, copy hotspare.yaml to the machines of c",
   ],
   [
     "a line that was deleted here",

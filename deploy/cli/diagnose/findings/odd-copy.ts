@@ -54,7 +54,7 @@ export function oddCopy(
     const back = missing.length === 1 && added.length === 1 ? rename(lost, begun) : replace;
     return {
       reason: `both copies lack data: ${file} lacks ${withWrites(missing, writes)}, and that of ${there} lacks ${withWrites(added, writes)}`,
-      mend: `decide which pool is to be served. For ${lost}, ${back}. For ${begun}, ${spread}`,
+      mend: `decide which pool is to be served, and not by these numbers: a whole import counts as a few writes. For ${lost}, ${back}. For ${begun}, ${spread}`,
     };
   }
   if (sum(missing) > sum(added)) {
