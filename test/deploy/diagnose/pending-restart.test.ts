@@ -1,4 +1,4 @@
-/** What the doctor says of a node whose `listen` was changed in the file, before its restart. */
+/** What the doctor says of a node that needs a restart for a change of the file. */
 import { expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
@@ -30,4 +30,15 @@ test.each([
   expect(cures(changed("listen"))).toContain(`restart ${id}`);
   expect(cures(changed("listen"))).not.toContain("blocks the port");
   expect(cures(changed("data"))).toContain("blocks the port");
+});
+
+test.each([
+  [true, /^first find out why host-a does not answer, .* Only then: restart host-b/],
+  [false, /^restart host-b/],
+])("the doctor lets no further host restart for a change while one has not come back (%s)", (isGone, cure) => {
+  const changed = host("listen");
+  const [first, second] = changed.hosts;
+  const gone = { ...first!, report: null, refusal: { cause: "silent", reason: "refused" } } as const;
+  const found = diagnose({ ...changed, hosts: [isGone ? gone : first!, second!] });
+  expect(found.find(({ text }) => text.startsWith("host-b needs a restart"))?.mend).toMatch(cure);
 });

@@ -1,6 +1,7 @@
 /** Checks whether all nodes have the same configuration, and finds settings that are valid but risky. Pure. */
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
+import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import { startObstacles } from "../../../../shared/live-config/start-obstacles.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import { vaultWaitOf } from "../../../../shared/wire/eligibility.ts";
@@ -38,8 +39,9 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   const isOfData = [...view.hosts, ...view.proxies].some(({ pendingRestart = [] }) =>
     pendingRestart.some((key) => key.startsWith("tls.data")),
   );
+  const before = caution || silentHostsFirst(facts);
   const careful = (line: FindingLine): FindingLine =>
-    line.mend?.startsWith("restart ") ? { ...line, mend: `${caution}${isOfData ? AT_ONCE : ""}${line.mend}` } : line;
+    line.mend?.startsWith("restart ") ? { ...line, mend: `${before}${isOfData ? AT_ONCE : ""}${line.mend}` } : line;
   // While the vault is moved the copies differ on purpose, and nodes restart in an order of their own.
   const mayRestart = switching === null && !facts.isVaultMoving && !isStartedBeforeCopy(facts);
   return [
@@ -59,6 +61,16 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     ...apps(facts),
     ...hooks(facts),
   ];
+}
+
+/** A host may have ended at just the change for which the others wait, and they would follow it. */
+function silentHostsFirst(facts: DoctorFacts): string {
+  const silent = facts.hosts
+    .filter(({ host, refusal }) => refusal?.cause === "silent" && exclusionReason(facts.decisions, host.id) === null)
+    .map(({ host }) => host.id);
+  return silent.length === 0
+    ? ""
+    : `first find out why ${silent.join(", ")} ${silent.length === 1 ? "does" : "do"} not answer, which may be this change. Only then: `;
 }
 
 const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
