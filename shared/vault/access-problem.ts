@@ -74,13 +74,14 @@ export function accessProblem(
 }
 
 /**
- * Returns the reason and the cure for a file of another user in a folder of this one, as after `sudo cp`. Running the command as
- * another user would not help the nodes. `null`: it is not so, or nobody can tell.
+ * Returns the reason and the cure for a file of root in a folder of this user, as after `sudo cp`. Any other owner may be
+ * the user of the nodes, who must keep the file. `null`: it is not so, or nobody can tell.
  */
 export function foreignFileProblem(file: string, user = thisUser()): string | null {
   try {
     const found = statSync(file);
-    if (user === null || found.uid === user.uid || statSync(dirname(file)).uid !== user.uid) return null;
+    if (user === null || user.uid === ROOT || found.uid !== ROOT) return null;
+    if (statSync(dirname(file)).uid !== user.uid) return null;
     return `${owned(file, found, user, "this process runs as")}${CURE}chown ${idsOf(user)} ${quoted(file)}`;
   } catch {
     return null;
