@@ -140,6 +140,8 @@ export interface HolderRules {
   readonly pools?: number;
   /** `health.timeout`, which operators raise on busy machines. Absent: the default. */
   readonly timeoutMs?: number;
+  /** The longest time between two reports of a new write probe: hosts make four within `health.storage`. Absent: the default. */
+  readonly probeMs?: number;
 }
 
 export const holderRulesOf = (
@@ -152,6 +154,7 @@ export const holderRulesOf = (
   addresses,
   pools: pools.length,
   timeoutMs: health.timeoutMs,
+  probeMs: health.storageMs / 4 + health.intervalMs,
 });
 
 export interface HolderState {

@@ -64,7 +64,7 @@ export function dueEvenMove(
 ): string | null {
   const move = evenMove(members, rules);
   if (move?.to.id !== rules.self || layoutOf(members, rules.addresses) !== state.layout) return null;
-  if (state.idleMs > 0) return null;
+  if (!hostWrites(state, rules)) return null;
   const { address } = move;
   const isOffered = members.some(
     ({ claims, fitness }) =>
@@ -73,3 +73,13 @@ export function dueEvenMove(
   const neededMs = rules.byCommand?.includes(address) === true ? EVEN_MS : 2 * EVEN_MS;
   return isOffered || nowMs - state.calmMs >= neededMs ? address : null;
 }
+
+const USUAL_PROBE_MS = 2600;
+/** For the write itself, and for its report. */
+const WRITE_MS = 1000;
+
+/** Returns whether its host has just written to the vault. A host whose own disk hangs cannot report that it does not. */
+export const hostWrites = (
+  { idleMs, wroteMs, seenMs }: HolderState,
+  { probeMs = USUAL_PROBE_MS }: HolderRules,
+): boolean => idleMs === 0 && wroteMs !== null && seenMs - wroteMs < probeMs + WRITE_MS;

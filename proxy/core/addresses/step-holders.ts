@@ -29,7 +29,7 @@ import {
   type Writer,
 } from "./holder-state.ts";
 import { isGreetedAgain } from "./isolation.ts";
-import { dueEvenMove, isSure, mayBegin } from "./may-take.ts";
+import { dueEvenMove, hostWrites, isSure, mayBegin } from "./may-take.ts";
 import { hasEndedMove, isBeingMoved, isReplaced, isWitnessed, orphansOf, withWitnessed } from "./witnesses.ts";
 
 export type HolderEvent =
@@ -104,7 +104,7 @@ export function stepHolders(state: HolderState, event: HolderEvent, nowMs: numbe
     terms,
     layout,
     layoutMs: layout === told.layout ? told.layoutMs : nowMs,
-    calmMs: layout === told.layout && told.idleMs === 0 ? told.calmMs : nowMs,
+    calmMs: layout === told.layout && hostWrites(told, rules) ? told.calmMs : nowMs,
   };
 }
 

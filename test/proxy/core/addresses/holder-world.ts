@@ -54,6 +54,8 @@ export class HolderWorld {
   nowMs = 1000;
   /** Of all pools together. */
   epochs = 1;
+  /** Hosts hang with the vault, so their last report that they can write only grows older. */
+  hostsHang = false;
   /** Percentage of lost beats. */
   loss = 0;
   /** Proxies that reach nobody. */
@@ -172,7 +174,8 @@ export class HolderWorld {
         const offer = this.canShare && !leaving ? nextEvenMove(proxy.state, this.#rules(id)) : null;
         const shares = offer === null ? proxy.shares : [{ ...offer, machine: id }];
         if (writes && this.nowMs - proxy.wroteMs >= PROBE_MS) proxy.wroteMs = this.nowMs;
-        const writer = serves ? { writes: this.nowMs - proxy.wroteMs < LATE_MS, wroteMs: proxy.wroteMs } : null;
+        const isTimely = this.hostsHang || this.nowMs - proxy.wroteMs < LATE_MS;
+        const writer = serves ? { writes: isTimely, wroteMs: proxy.wroteMs } : null;
         this.#tell(id, {
           type: "own",
           fitness: { ready, routed, ...(serving !== undefined && { serving }), leaving, shares, able },

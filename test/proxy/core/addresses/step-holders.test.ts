@@ -422,8 +422,12 @@ describe("the holder of a floating address", () => {
     expect(expected.map(() => (world.run(31_000), world.takeovers.length))).toEqual(expected);
   });
 
-  it.each([true, false])("stays while the vault hangs, and evens the shares later (offered: %s)", (canShare) => {
-    const world = Object.assign(settled(2, 2), { canShare });
+  it.each([
+    { canShare: true, hostsHang: false },
+    { canShare: false, hostsHang: false },
+    { canShare: true, hostsHang: true },
+  ])("stays while the vault hangs, and evens the shares later: %j", ({ canShare, hostsHang }) => {
+    const world = Object.assign(settled(2, 2), { canShare, hostsHang });
     world.kill(FIRST);
     world.run(CALM_MS);
     world.start(FIRST);
