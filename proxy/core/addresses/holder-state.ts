@@ -210,7 +210,7 @@ export interface HolderState {
   /** All holders as text, and since when that is so. */
   readonly layout: string;
   readonly layoutMs: number;
-  /** Since when the layout has been so, and its host has written to the vault. Requests may wait for that longer than a move lets them. */
+  /** Since when the layout is unchanged and its host writes to the vault. A move would cut requests that wait for the vault. */
   readonly calmMs: number;
 }
 

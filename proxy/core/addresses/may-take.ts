@@ -74,6 +74,7 @@ export function dueEvenMove(
   return isOffered || nowMs - state.calmMs >= neededMs ? address : null;
 }
 
+/** `HolderRules.probeMs` with the default settings. */
 const USUAL_PROBE_MS = 2600;
 /** For the write itself, and for its report. */
 const WRITE_MS = 1000;
