@@ -75,7 +75,7 @@ export function dueEvenMove(
 }
 
 /** `HolderRules.probeMs` with the default settings. */
-const USUAL_PROBE_MS = 2600;
+const USUAL_PROBE_MS = 2750;
 /** For the write itself, and for its report. */
 const WRITE_MS = 1000;
 
