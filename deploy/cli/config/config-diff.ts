@@ -8,6 +8,7 @@ import { currentConfig } from "../cluster/current-config.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
+import { silentHostsFirst } from "../cluster/copies/restart-advice.ts";
 import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/odd-copy.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { safeText } from "../terminal/safe-text.ts";
@@ -41,9 +42,9 @@ async function run(written: Config, { config: file, json }: CommandOptions, cont
 }
 
 async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: CommandContext) {
-  const reports = await withClient(config, context, async (client) =>
-    (await client.snapshot()).hosts.flatMap(({ report }) => report ?? []),
-  );
+  const { hosts, decisions } = await withClient(config, context, (client) => client.snapshot());
+  const reports = hosts.flatMap(({ report }) => report ?? []);
+  const silent = hosts.flatMap((reply) => (reply.report === null && reply.refuses !== true ? [reply.host.id] : []));
   const copies = nodes.flatMap((node) => (node.hash === null || hasFile(node) ? [] : [{ ...node, hash: node.hash }]));
   const odd = oddCopy(config, copies, writesOf(reports));
   const wrong = nodes.filter(({ problem }) => problem !== null);
@@ -52,7 +53,7 @@ async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: Com
   const mends = [
     ...(wrong.length === 0 ? [] : [`correct the file on the machines of ${namesOf(wrong)}`]),
     ...(odd === null ? [] : [odd.mend]),
-    ...(waiting.length === 0 ? [] : [`restart ${namesOf(waiting)}${caution}`]),
+    ...(waiting.length === 0 ? [] : [`${silentHostsFirst(silent, decisions)}restart ${namesOf(waiting)}${caution}`]),
   ];
   const reason = odd?.reason ?? (wrong.length > 0 ? "a file is not valid" : "they wait for a restart");
   return { reason, mend: mends.join(". Then ") };

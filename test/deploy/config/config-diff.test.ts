@@ -89,6 +89,13 @@ it("config diff calls no copy odd if nodes only wait for a restart", async () =>
   expect(err).toContain("(they wait for a restart). To do: restart host-a, proxy-1 (");
 });
 
+it("config diff lets no further node restart for a change while a host has not come back", async () => {
+  await cluster(HOST_B);
+  standings = { "host-a": { config: parseConfigText(text, file, {}), pendingRestart: ["rejoin"] } };
+  writeFileSync(file, `${text}rejoin: manual\n`);
+  expect((await diff()).err).toMatch(/To do: first find out why host-b does not answer, .* Only then: restart host-a /);
+});
+
 it("config diff names nodes that run with another file, key by key, with pending restarts and errors of their file", async () => {
   await cluster();
   const other = text.replace("250ms", "500ms").replace("./data", "/elsewhere").replace("./notes", "/mnt/notes");

@@ -1,12 +1,12 @@
 /** Checks whether all nodes have the same configuration, and finds settings that are valid but risky. Pure. */
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
-import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import { startObstacles } from "../../../../shared/live-config/start-obstacles.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import { vaultWaitOf } from "../../../../shared/wire/eligibility.ts";
 import { lacksNewKeys } from "../../../../shared/wire/release-name.ts";
 import { hasOtherPools } from "../../cluster/cluster-status.ts";
+import { silentHostsFirst } from "../../cluster/copies/restart-advice.ts";
 import { respondingHosts, type DoctorFacts } from "./facts.ts";
 import {
   ok,
@@ -39,7 +39,8 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
   const isOfData = [...view.hosts, ...view.proxies].some(({ pendingRestart = [] }) =>
     pendingRestart.some((key) => key.startsWith("tls.data")),
   );
-  const before = caution || silentHostsFirst(facts);
+  const silent = facts.hosts.flatMap(({ host, refusal }) => (refusal?.cause === "silent" ? [host.id] : []));
+  const before = caution || silentHostsFirst(silent, facts.decisions);
   const careful = (line: FindingLine): FindingLine =>
     line.mend?.startsWith("restart ") ? { ...line, mend: `${before}${isOfData ? AT_ONCE : ""}${line.mend}` } : line;
   // While the vault is moved the copies differ on purpose, and nodes restart in an order of their own.
@@ -61,16 +62,6 @@ export function configurationFindings(facts: DoctorFacts): readonly FindingLine[
     ...apps(facts),
     ...hooks(facts),
   ];
-}
-
-/** A host may have ended at just the change for which the others wait, and they would follow it. */
-function silentHostsFirst(facts: DoctorFacts): string {
-  const silent = facts.hosts
-    .filter(({ host, refusal }) => refusal?.cause === "silent" && exclusionReason(facts.decisions, host.id) === null)
-    .map(({ host }) => host.id);
-  return silent.length === 0
-    ? ""
-    : `first find out why ${silent.join(", ")} ${silent.length === 1 ? "does" : "do"} not answer, which may be this change. Only then: `;
 }
 
 const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
