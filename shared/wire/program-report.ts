@@ -80,7 +80,7 @@ export const HANGS = "the program hangs";
 export const FAILS_WRITES = "the program fails its writes";
 
 /** How a standby begins to say that it could not start the program. The reason and the cure follow. */
-export const UNUSABLE_FOLDER = "it cannot write to the folder of the program,";
+export const UNUSABLE_FOLDER = "it cannot write to the data folder of the program,";
 
 /** How a standby begins to say it. The program starts at the takeover instead. */
 export const NOT_IN_ADVANCE = "the program cannot start in advance beside other hosts of this machine";

@@ -286,7 +286,7 @@ describeWith(["tmpfs"], "a standby whose folder for an ordinary server cannot be
 
     await shellCommand("mount", "-o", "remount,ro", keptOf(standby));
     await until(() => isSaid(`no failover is possible now (${standby}: it cannot take over: it cannot write to`));
-    expect(await nodes.output("doctor")).toMatch(/cannot write to the folder of the program, \S+kept \(EROFS\)/);
+    expect(await nodes.output("doctor")).toMatch(/cannot write to the data folder of the program, \S+kept \(EROFS\)/);
     await expect(nodes.command("switchover")).rejects.toThrow(/kept \(EROFS\)/);
     await shellCommand("mount", "-o", "remount,rw", keptOf(standby));
     await until(async () => !(await isSaid("EROFS")));
