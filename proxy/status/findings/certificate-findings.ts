@@ -95,7 +95,7 @@ const ordersOf = (concerns: readonly Concern[], around: Around): readonly Findin
     const [first] = same;
     const [, name = "this site"] = /certificate (?:for|of) ([\w.-]+)/.exec(reason) ?? [];
     // A message has room for few findings, so the one on an expired certificate says why there is no new one.
-    const cause = concerns.find((one) => one.reason.includes(`no new certificate for ${name}:`))?.reason ?? reason;
+    const cause = reason.includes(`the certificate of ${name}`) ? (obstacleTo(name, concerns) ?? reason) : reason;
     const cure = certificateCure(cause) ?? "";
     const headline = first?.isRejected
       ? `Clients reject the certificate of ${name}.`
@@ -109,6 +109,12 @@ const ordersOf = (concerns: readonly Concern[], around: Around): readonly Findin
       lines: linesOf(same, around).map((line) => ({ ...line, mend: cure })),
     };
   });
+
+/** An authority refuses one name, but a proxy that cannot reach it names no certificate. */
+function obstacleTo(name: string, concerns: readonly Concern[]): string | undefined {
+  const saying = (words: string): string | undefined => concerns.find(({ reason }) => reason.includes(words))?.reason;
+  return saying(`no new certificate for ${name}:`) ?? saying(" cannot be reached: ");
+}
 
 interface Concern {
   readonly id: string;

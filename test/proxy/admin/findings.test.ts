@@ -535,17 +535,20 @@ describe("the status page begins with", () => {
     expect([toneWith(all), toneWith([...all, spare as never])]).toEqual(["bad", "warn"]);
   });
 
-  test("a certificate that has ended, with the reason why the authority gives no new one", () => {
-    const certificates = [
-      { reason: "tls.public.acme: no new certificate for shop.test: ca.test cannot be reached", isRejected: false },
-      { reason: "tls.public.acme: the certificate of shop.test expired on 2026-01-01", isRejected: true },
-    ];
-    const status = statusOf(followed());
-    const [first] = findings({ ...status, proxies: status.proxies.map((proxy) => ({ ...proxy, certificates })) });
-    expect(first).toMatchObject({ tone: "bad", detail: expect.stringContaining("ca.test cannot be reached") });
-    expect(first?.steps[0]?.order).toContain("open connections to the authority");
-    expect(first?.lines).toMatchObject([{ mend: expect.stringContaining("open connections to the authority") }]);
-  });
+  test.each(["", "no new certificate for shop.test: "])(
+    "a certificate that has ended, and why there is no new one: %j",
+    (of) => {
+      const certificates = [
+        { reason: `tls.public.acme: ${of}ca.test cannot be reached: ECONNREFUSED`, isRejected: false },
+        { reason: "tls.public.acme: the certificate of shop.test expired on 2026-01-01", isRejected: true },
+      ];
+      const status = statusOf(followed());
+      const [first] = findings({ ...status, proxies: status.proxies.map((proxy) => ({ ...proxy, certificates })) });
+      expect(first).toMatchObject({ tone: "bad", detail: expect.stringContaining("ca.test cannot be reached") });
+      expect(first?.steps[0]?.order).toContain("open connections to the authority");
+      expect(first?.lines).toMatchObject([{ mend: expect.stringContaining("open connections to the authority") }]);
+    },
+  );
 
   test("each certificate that an authority refuses, with the cure, and one that has ended", () => {
     const reason = "tls.public.acme: no new certificate for www.example.org: DNS problem: NXDOMAIN looking up A";
