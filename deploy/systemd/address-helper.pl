@@ -131,11 +131,34 @@ sub serve {
     }
     if (is_silent()) {
         warn "the proxy is silent, so this machine gives up its floating addresses\n" if grep { $_->{held} } values %known;
-        $_->{lapsed} ||= $_->{held} for values %known;
-        drop($_) for values %known;
+        lapse($_) for values %known;
         end_rules();
     }
     work($_) for values %known;
+}
+
+# The address goes with a silent proxy, but its connections stay in case the proxy goes on. If it is killed instead, the kernel
+# closes them without a word, because the address is gone. So they are reset before, once another machine has the address.
+sub lapse {
+    my ($address) = @_;
+    my $ear = $address->{ear};
+    $address->{lapsed} ||= $address->{held};
+    drop($address);
+    return unless $address->{lapsed};
+    $address->{ear} = $ear;
+    # After a handover the next holder passes their packets on, so they may still finish.
+    my $is_handed_over = $address->{mode} =~ /share|finish/;
+    give_up($address) if $address->{has_moved} && !$is_handed_over && now() - $heard > MAX_PATIENCE;
+}
+
+# The kernel sends resets only from an address that it has. So one that went while the proxy stood still comes back for this
+# moment, without an announcement.
+sub give_up {
+    my ($address) = @_;
+    $address->{held} ||= !change(NEWADDR, CREATE_NEW, $address) if $address->{lapsed};
+    delete @$address{qw(lapsed has_moved)};
+    reset_connections($address) if $address->{held};
+    drop($address);
 }
 
 sub is_silent { return now() - $heard > (defined $proxy ? $patience : SILENCE) }
@@ -227,13 +250,7 @@ sub want {
     for my $ip (keys %wanted) {
         my $address = $known{$ip} //= { %{ $wanted{$ip} }, mode => 'watch' };
         my ($mode, $round) = @{ $wanted{$ip} }{qw(mode round)};
-        if ($mode eq 'watch') {
-            # The address went while the proxy stood still. The kernel sends resets only from one that it has, so it
-            # gets it back for this moment, without an announcement.
-            $address->{held} ||= !change(NEWADDR, CREATE_NEW, $address) if delete $address->{lapsed};
-            reset_connections($address) if $address->{held};
-            drop($address);
-        }
+        give_up($address) if $mode eq 'watch';
         # An address that is being checked, or was, is announced only if nobody answered.
         # It may have been lost meanwhile, because the proxy was silent: then it comes back as it should be now.
         $address->{mode} = $mode;
@@ -332,7 +349,7 @@ sub hold {
     }
     return lose($address, $error) if $error;
     @$address{qw(held renewal)} = (1, now() + RENEWAL);
-    delete @$address{qw(problem rival lapsed)};
+    delete @$address{qw(problem rival lapsed has_moved)};
     @$address{qw(ear taken)} = (ear_for($address), now());
     announce_anew($address) if $address->{mode} ne 'finish';
 }
@@ -620,6 +637,7 @@ sub listen_to {
         @$address{qw(rival met)} = ($name, now()) if now() - $address->{taken} > CALM;
         return;
     }
+    return $address->{has_moved} = 1 unless defined $address->{checking};
     delete @$address{qw(checking ear)};
     fail_with($address, "taken:$name");
 }

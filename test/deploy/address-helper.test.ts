@@ -5,7 +5,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { AS_HELPER, Lan, whyNoLan } from "../cluster/lan.ts";
 import { root } from "../source-code.ts";
 import { until } from "../until.ts";
@@ -169,9 +169,12 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
   };
   const spawnPerl = (id: string, code: string, ...args: readonly string[]): ChildProcess => {
     const [program = "", ...launcher] = lan.launcher(id);
-    return spawn(program, [...launcher, "perl", "-MIO::Socket", "-e", code, ...args], {
+    const child = spawn(program, [...launcher, "perl", "-MIO::Socket", "-e", code, ...args], {
       stdio: ["pipe", "pipe", "inherit"],
     });
+    // The next test would wait for its port.
+    onTestFinished(() => void child.kill("SIGKILL"));
+    return child;
   };
   const hardwareOf = (id: string): string => /link\/ether (\S+)/.exec(lan.addresses(id))?.[1] ?? "none";
 
@@ -351,7 +354,9 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
   });
 
   it.each(
-    IPS.flatMap((one) => [[one[0], "runs", one[1], one[2]] as const, [one[0], "stood still", one[1], one[2]] as const]),
+    IPS.flatMap(([version, ...address]) =>
+      ["runs", "stood still", "hangs for ever"].map((proxy) => [version, proxy, ...address] as const),
+    ),
   )(
     "lets clients hear that their connection has ended when another machine has the address (%s, its proxy %s)",
     async (version, proxy, ip, mask) => {
@@ -373,14 +378,14 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
       let heard = "";
       silent.stdout?.on("data", (bytes: Buffer) => void (heard += String(bytes)));
       await until(() => lan.run("first", "ss", "-tnH", "state", "established").includes(":40001"));
-      if (proxy === "stood still") {
+      if (proxy !== "runs") {
         machine(first).pause();
         await until(() => !machine(first).has(ip));
       }
       machine(second).want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
       await machine(second).says(ip, "held");
       machine(first).want(`${ip}${mask} eth0 watch 1 0.0.0.0`);
-      machine(first).resume();
+      if (proxy !== "hangs for ever") machine(first).resume();
       await until(() => heard === "Connection reset by peer");
       await until(() => !machine(first).has(ip));
       for (const child of [server, client, silent]) child.kill("SIGKILL");
