@@ -9,6 +9,7 @@ import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
 import { isOfServer, operationsOf, RECORD_ENTRY, type RecordHeader } from "../../shared/formats/journal/record.ts";
 import { decodeReceipt } from "../../shared/formats/receipt/receipt-codec.ts";
 import { readReceiptFile } from "../../shared/formats/receipt/read-receipt.ts";
+import { servedSince } from "../../shared/formats/receipt/receipt.ts";
 import { poolDecisions, type Decisions } from "../../shared/formats/revisions/decisions.ts";
 import { isHotspareError } from "../../shared/errors.ts";
 import { parsePoolId, type PoolId } from "../../shared/ids.ts";
@@ -149,12 +150,13 @@ async function lastSlot(vault: Vault, pool: PoolId): Promise<Slot | null> {
   return found === null ? null : slot(found);
 }
 
-/** Log time is the time that primaries have served, so its difference from the term's fence adds to the fence's clock. */
+/** Log time stands still during a takeover, so it counts from the receipt's clock. Without one it counts from the fence's. */
 async function writtenAt(vault: Vault, pool: PoolId, header: RecordHeader): Promise<number | null> {
   const reader = new JournalReader(vault, pool);
   const receipt = await readReceiptFile(vault, receiptName(pool, epoch(header.epoch)), decodeReceipt);
   const began = await reader.find(receipt.type === "receipt" ? slot(receipt.receipt.fence.slot) : header.slot);
   if (began.type !== "record" || began.sealed.record.kind !== "fence") return null;
   const { fence, header: first } = began.sealed.record;
-  return fence.wallMs + header.logTimeMs - first.logTimeMs;
+  if (receipt.type !== "receipt") return fence.wallMs + header.logTimeMs - first.logTimeMs;
+  return servedSince(receipt.receipt) + header.logTimeMs - (receipt.receipt.logTimeMs ?? first.logTimeMs);
 }

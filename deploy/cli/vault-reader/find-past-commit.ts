@@ -4,7 +4,7 @@ import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import type { Head } from "../../../shared/formats/journal/head.ts";
 import type { RecordHeader } from "../../../shared/formats/journal/record.ts";
-import type { Receipt } from "../../../shared/formats/receipt/receipt.ts";
+import { servedSince } from "../../../shared/formats/receipt/receipt.ts";
 import { readReceipt } from "../../../shared/formats/receipt/read-receipt.ts";
 import { lsn, slot, type Lsn } from "../../../shared/position.ts";
 import { recordName } from "../../../shared/vault/layout.ts";
@@ -222,7 +222,3 @@ function withoutIdleWrong(terms: readonly DatedTerm[], nowMs: number): readonly 
   }
   return kept;
 }
-
-/** Returns when log time was what the receipt says. Without that, it goes on from the fence when the host has applied everything. */
-const servedSince = ({ servedAtMs, logTimeMs, phases }: Receipt): number =>
-  logTimeMs === undefined ? servedAtMs - phases.open : servedAtMs;

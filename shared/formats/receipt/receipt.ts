@@ -71,3 +71,7 @@ export const TermEndReceipt = Type.Object({
 export type Receipt = Static<typeof Receipt>;
 export type TermEndReceipt = Static<typeof TermEndReceipt>;
 export type ReceiptFence = Static<typeof Fence>;
+
+/** Returns when log time was what the receipt says. Without that, it goes on from the fence when the host has applied everything. */
+export const servedSince = ({ servedAtMs, logTimeMs, phases }: Receipt): number =>
+  logTimeMs === undefined ? servedAtMs - phases.open : servedAtMs;

@@ -3,9 +3,11 @@ import { UnconfiguredPoolWatch } from "../../../host/node/unconfigured-pool-watc
 import { RECORD_ENTRY } from "../../../shared/formats/journal/record.ts";
 import { unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
+import { encodeReceipt } from "../../../shared/formats/receipt/receipt-codec.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import { silentLog } from "../../../shared/log.ts";
-import { recordName } from "../../../shared/vault/layout.ts";
+import { epoch } from "../../../shared/position.ts";
+import { receiptName, recordName } from "../../../shared/vault/layout.ts";
 import { MemoryVault } from "../../shared/vault/memory/memory-vault.ts";
 import { Chain } from "../../shared/formats/journal/records.ts";
 import { seededRandom } from "../../shared/vault/test-vaults.ts";
@@ -42,6 +44,16 @@ test("a pool in the vault that no configuration has is found with its size and l
     { pool: "shop", records: 1, stateBytes: null, beganMs: BEGAN_MS, writtenMs: BEGAN_MS, hasData: false, writes: 0 },
   ]);
   expect(await unconfiguredPools(vault, [parsePoolId("main"), parsePoolId("shop")])).toEqual([]);
+});
+
+test("the last write of a pool in the vault is dated from the end of its takeover, which may have been slow", async () => {
+  const [vault, pool] = [await vaultWith({ shop: 2 }), parsePoolId("shop")];
+  const fence = { slot: 1, id: "0".repeat(32), epoch: 1, owner: "host-a", bootId: "0".repeat(32) };
+  const phases = { verify: 0, fence: 0, confirm: 0, apply: 6000, open: 0, total: 6000 };
+  const about = { format: 1, pool, fence, previous: null, slot: 1, lsn: 0, replayed: 0, voidFences: [] };
+  const receipt = { ...about, phases, servedAtMs: BEGAN_MS + 6000, logTimeMs: 1, version: "0.3.0" };
+  await vault.put(receiptName(pool, epoch(1)), encodeReceipt(receipt));
+  expect(await unconfiguredPools(vault, [])).toMatchObject([{ writtenMs: BEGAN_MS + 6001 }]);
 });
 
 test("a pool in the vault without any write has no data, whatever hosts stored there", async () => {
