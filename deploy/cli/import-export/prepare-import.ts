@@ -128,7 +128,7 @@ class Rehearsal {
     for (const { create } of triggers) this.#state.database.exec(create);
     const counters = this.#copyCounters(tables);
     for (const name of derived) this.#requireDerived(name);
-    this.#requireReferences();
+    this.#requireReferences(tables);
     const newestLsn = this.#newestLsn();
     const imported = tables.map((table) => this.#compare(table));
     source.requireUnchanged();
@@ -238,14 +238,21 @@ class Rehearsal {
 
   // --- Comparing ----------------------------------------------------------------------------------------------------
 
-  #requireReferences(): void {
-    const broken = this.#state.database.prepare("pragma foreign_key_check").get();
-    if (!broken) return;
-    const { table, parent, rowid } = broken;
-    const which = rowid === null ? "a row" : `the row with rowid ${String(rowid)}`;
-    throw this.#options.source.refusal(
-      `table ${String(table)}: ${which} refers to a missing row of ${String(parent)}. \`pragma foreign_key_check\` lists all such rows of the file`,
+  #requireReferences(tables: readonly MatchedTable[]): void {
+    const { database } = this.#state;
+    const [[name, rowid = null, parent] = []] = rowsOf(database, "pragma foreign_key_check");
+    if (name === undefined) return;
+    const reason = `refers to a missing row of ${String(parent)}. \`pragma foreign_key_check\` lists all such rows of the file`;
+    const table = tables.find((one) => one.name === name);
+    if (table === undefined || rowid === null)
+      throw this.#options.source.refusal(`table ${String(name)}: a row ${reason}`);
+    // The rowid is that of the rehearsal. In the file it may belong to another row, so the key names this one.
+    const columns = table.columns.map(quoteName).join(", ");
+    const [row = []] = rowsOf(
+      database,
+      `select ${columns} from ${quoteName(table.name)} where _rowid_ = ${String(rowid)}`,
     );
+    throw this.#refuse(table, row, `it ${reason}`);
   }
 
   #requireDerived(name: string): void {

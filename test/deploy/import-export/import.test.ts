@@ -386,7 +386,13 @@ describe("hotspare import refuses", () => {
       "a row that refers to nothing",
       "create table t (id integer primary key, up integer references t (id)); insert into t values (1, 9)",
       "create table t (id integer primary key, up integer references t (id))",
-      "table t: the row with rowid 1 refers to a missing row of t",
+      "table t, row id = 1: it refers to a missing row of t",
+    ],
+    [
+      "a row that refers to nothing, and gets another rowid",
+      "create table t (id text not null primary key, up references t); insert into t values ('b', 'b'), ('a', 'x')",
+      "create table t (id text not null primary key, up references t)",
+      'table t, row id = "a": it refers to a missing row of t',
     ],
     [
       "two rows with one key",
