@@ -6,7 +6,14 @@ import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { Answer } from "../../../shared/wire/messages.ts";
 import type { FenceMessage, HostReport, PoolReport } from "../../../shared/wire/reports.ts";
-import { ineligibilityOf, isOpening, mayRunUntried, STARTING, STILL_TRIES } from "../../../shared/wire/eligibility.ts";
+import {
+  ineligibilityOf,
+  isOpening,
+  maxLagMsOf,
+  mayRunUntried,
+  STARTING,
+  STILL_TRIES,
+} from "../../../shared/wire/eligibility.ts";
 import { ignoresEntries } from "../../../shared/wire/release-name.ts";
 import { isOnlyStarting } from "../../../shared/wire/vault-outage.ts";
 import { askWaitLimits } from "./ask-wait-limits.ts";
@@ -155,7 +162,7 @@ export function requireTried(
 }
 
 /**
- * Waits while the next host is starting, which includes the trial of its new schema entries. Without a name it waits
+ * Waits while the next host is starting, which includes catching up and the trial of its new schema entries. Without a name it waits
  * while no other host could take over. Returns the last look at the hosts.
  */
 async function awaitStart(
@@ -165,13 +172,19 @@ async function awaitStart(
 ): Promise<ClusterSnapshot> {
   const endMs = link.clock.monotonicMs() + START_MS;
   const rules = { pool, vaultId: null, hangMs: Infinity };
+  let snapshot = first;
+  const isBehind = (entry: PoolReport | null): boolean =>
+    entry !== null &&
+    entry.slot < (poolEntryAt(snapshot, from, pool)?.slot ?? 0) &&
+    entry.lagMs > maxLagMsOf(link.config);
   const isStarting = (report: HostReport): boolean => {
     const reason = ineligibilityOf(report, rules);
-    if (reason === null) return isOnlyStarting(report.probe) || isTrying(poolEntryIn(report, pool));
-    return STARTING.test(reason) || isOpening(report, pool) || isTrying(poolEntryIn(report, pool));
+    const entry = poolEntryIn(report, pool);
+    if (reason === null) return isOnlyStarting(report.probe) || isTrying(entry) || isBehind(entry);
+    return STARTING.test(reason) || isOpening(report, pool) || isTrying(entry);
   };
   const hasStarted = (report: HostReport): boolean => ineligibilityOf(report, rules) === null && !isStarting(report);
-  for (let snapshot = first; ; snapshot = await link.snapshot()) {
+  for (; ; snapshot = await link.snapshot()) {
     const next = snapshot.hosts.flatMap(({ host: { id }, report }) =>
       report !== null && (to === null ? id !== from : id === to) ? [report] : [],
     );

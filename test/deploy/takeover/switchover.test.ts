@@ -214,6 +214,17 @@ test.each([[["--to", "host-b"]], [[]]])("switchover %j waits for the trial of a 
   expect(out).toContain("host-b serves pool main in epoch 2");
 });
 
+test.each([[["--to", "host-b"]], [[]]])("switchover %j waits for a host that catches up", async (args) => {
+  const known = nodes.reports.get("host-b")!;
+  for (const host of ["host-b", "host-c"]) nodes.report(host, { ...known.pools[0], slot: 0, lagMs: 60_000 });
+  const askedBefore: number[] = [];
+  const { out } = await switchoverWhile(args, () => {
+    askedBefore.push(moves().length);
+    nodes.reports.set("host-b", known);
+  });
+  expect([askedBefore[0], out]).toEqual([0, expect.stringContaining("host-b serves pool main in epoch 2")]);
+});
+
 test("switchover reports a refused handover if no host works on it", async () => {
   nodes.refuses = () => true;
   expect(await switchover()).toMatchObject({ code: 69, err: expect.stringContaining("HS_HANDOVER_REFUSED") });
