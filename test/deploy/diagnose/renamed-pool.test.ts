@@ -52,6 +52,14 @@ test.each([
   expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({ level });
 });
 
+test("the doctor says that an import may lack what the old pool got afterwards", () => {
+  const findings = diagnose(renamed({ isImported: true }, { ...ORDERS, writtenMs: seen.pools[0]!.beganMs! + 17_000 }));
+  expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({
+    text: expect.stringContaining("pool main was imported before that, and may lack the last writes"),
+    mend: expect.stringContaining("hotspare restore --pool orders"),
+  });
+});
+
 test("the doctor gives no advice to move a folder out of a vault that has no folders", () => {
   for (const [lost, newer] of [
     [ORDERS, "main"],

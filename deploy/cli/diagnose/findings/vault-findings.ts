@@ -89,6 +89,13 @@ function unconfigured(lost: UnconfiguredPool, vault: Seen, facts: DoctorFacts): 
   if (!lost.hasData && !isFolder(place)) return ok(SUBJECT, `${text}; no client has written to it`);
   if (newer === undefined || !lost.hasData) return warning(SUBJECT, text, unconfiguredAdvice(lost, null, place, app));
   const imported = replacing.find(({ isImported }) => isImported);
+  // A proxy with an older copy of the configuration goes on sending writes to the old pool.
+  if (imported !== undefined && (lost.writtenMs ?? 0) > (imported.beganMs ?? Infinity))
+    return warning(
+      SUBJECT,
+      `${text}; pool ${imported.pool} was imported before that, and may lack the last writes`,
+      unconfiguredAdvice(lost, null, place, app),
+    );
   if (imported !== undefined)
     return warning(
       SUBJECT,
