@@ -101,6 +101,7 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
       "?",
     ),
   [SLIP_WAITED]: (fields) => {
+    if (fields["field"] !== undefined) return lacksParentheses(fields);
     const waited = `${requestOf(fields)}: the answer waited for ${text(fields["call"])}`;
     const normal = "After a failed Promise.all this is normal";
     return fields["isAwaited"] === true
@@ -112,11 +113,13 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
       : mistake(`${waited}. Is an \`await\` missing`, fields, `${orAtCaller(fields)} ${normal}`);
   },
   [SLIP_UNUSED]: (fields) =>
-    mistake(
-      `${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`,
-      fields,
-      orAtCaller(fields),
-    ),
+    fields["field"] !== undefined
+      ? lacksParentheses(fields)
+      : mistake(
+          `${requestOf(fields)}: nobody awaited ${text(fields["call"])}. Is an \`await\` missing`,
+          fields,
+          orAtCaller(fields),
+        ),
   [WRITE_NESTED]: (fields) =>
     mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
   [CHANGE_DROPPED]: (fields) => mistake(`${prefixOf(fields["request"])}${CHANGE_DROPPED}`, fields),
@@ -173,6 +176,12 @@ const callerOf = ({ calledFrom }: Fields): string =>
 const LEFT_RUNNING = "nobody awaits its function. If a timer calls it, stop that timer when the response closes";
 const TIMER_ON_STANDBY =
   'each host runs the timers of the application. Start yours on the event "primary" and stop it on "standby" (pool.on), or use a job';
+
+function lacksParentheses(fields: Fields): LogSummary {
+  const [call, field] = [text(fields["call"]), text(fields["field"])];
+  const sentence = `${requestOf(fields)}: \`.${field}\` is read from the promise of ${call}`;
+  return mistake(sentence, fields, `. Write (await ${call}(...)).${field}`);
+}
 
 /** A helper may rightly return the promise of its call, so that its caller lacks the `await`. */
 const orAtCaller = ({ route }: Fields): string =>

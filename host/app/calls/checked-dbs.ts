@@ -42,6 +42,8 @@ interface Call {
   hasChanged: boolean;
   /** Statements that it has prepared and not run. */
   unused: number;
+  /** Iterators over its changes that nobody has asked for a row. Such a change has not run. */
+  unasked: number;
   /** Whether the log has an error of its promises. */
   isTold: boolean;
   /** `null`: there is no reason to watch them. */
@@ -116,6 +118,7 @@ export class CheckedDbs {
       hasInserted: false,
       hasChanged: false,
       unused: 0,
+      unasked: 0,
       isTold: false,
       promises: null,
     };
@@ -160,8 +163,8 @@ export class CheckedDbs {
   }
 
   /** A loop over an empty list leaves its statement unused, too, so the text of the function decides. */
-  #lookForDropped({ given, request }: Call, trace: CallTrace): void {
-    if (dropsStatement(String(given))) this.#slips.unrun(placeOfCall(trace, null), request);
+  #lookForDropped({ given, request, unasked }: Call, trace: CallTrace): void {
+    if (unasked > 0 || dropsStatement(String(given))) this.#slips.unrun(placeOfCall(trace, null), request);
   }
 
   #isSuspect(given: Call["given"], isWrite: boolean): boolean {
@@ -219,7 +222,7 @@ export class CheckedDbs {
     const made = {
       get: checked((...parameters) => statement.get(...parameters)),
       all: checked((...parameters) => statement.all(...parameters)),
-      iterate: checked((...parameters) => this.#rows(statement.iterate(...parameters), call)),
+      iterate: checked((...parameters) => this.#rows(statement.iterate(...parameters), sql, call)),
       run: checked((...parameters) => this.#watched(statement.run(...parameters), sql, call), true),
       toJSON: refuseStatement,
     };
@@ -242,12 +245,19 @@ export class CheckedDbs {
     return Object.defineProperty({ ...result }, "lastInsertRowid", { get, set });
   }
 
-  #rows(rows: IterableIterator<Row>, call: Call): IterableIterator<Row> {
+  #rows(rows: IterableIterator<Row>, sql: string, call: Call): IterableIterator<Row> {
     // The statement runs only if somebody asks for a row.
     call.unused += 1;
+    let isUnasked = CHANGES.test(sql);
+    if (isUnasked) call.unasked += 1;
+    const next = (): IteratorResult<Row> => {
+      if (isUnasked) call.unasked -= 1;
+      isUnasked = false;
+      return this.#guard(call, () => rows.next());
+    };
     const made = {
       return: () => rows.return?.() ?? { done: true as const, value: undefined },
-      next: () => this.#guard(call, () => rows.next()),
+      next,
       [Symbol.iterator]: (): IterableIterator<Row> => made,
       toJSON: refuseIterator,
     };

@@ -14,6 +14,7 @@ import { OWN_CALLBACK, OWN_CODE, type PoolCalls, type Slip } from "./pool-calls.
 import { placeOfRoute } from "./route-place.ts";
 import { freshValueAt } from "./source/fresh-value.ts";
 import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
+import { fieldOfPromise } from "./source/source-text.ts";
 import { stateOf } from "./inner-promises.ts";
 import type { LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
@@ -119,14 +120,13 @@ export class SlipLog {
   waited(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place, isAwaited } of slips)
       if (this.#isNewFor(request, place))
-        this.#log.warn({ call, place, isAwaited, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_WAITED);
+        this.#log.warn({ call, isAwaited, ...unawaitedAt(place, request) }, SLIP_WAITED);
   }
 
   /** The calls have ended before the answer, but nobody looked at their results. */
   unused(slips: readonly Slip[], request: FastifyRequest): void {
     for (const { call, place } of slips)
-      if (this.#isNewFor(request, place))
-        this.#log.warn({ call, place, route: placeOfRoute(request), ...fieldsOf(request) }, SLIP_UNUSED);
+      if (this.#isNewFor(request, place)) this.#log.warn({ call, ...unawaitedAt(place, request) }, SLIP_UNUSED);
   }
 
   /** A handler that uses a promise in place of its result throws a TypeError, or refuses the request. */
@@ -348,4 +348,9 @@ function fieldsOf(request: FastifyRequest | string | null): object {
   if (request === null) return {};
   if (typeof request === "string") return { request };
   return { method: request.method, path: request.originalUrl, requestId: request.headers[REQUEST_HEADER] };
+}
+
+function unawaitedAt(place: string | null, request: FastifyRequest): object {
+  const field = (place === null ? null : fieldOfPromise(place)) ?? undefined;
+  return { place, field, route: placeOfRoute(request), ...fieldsOf(request) };
 }

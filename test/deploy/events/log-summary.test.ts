@@ -135,6 +135,20 @@ const told: [string, string, string, string][] = [
     "POST /: the answer waited for pool.write. Is an `await` missing at /a/app.ts:6:1, or where that function is called? After a failed Promise.all this is normal",
   ],
   [
+    "where the parentheses around an `await` are missing",
+    line({
+      level: 40,
+      msg: SLIP_WAITED,
+      method: "POST",
+      path: "/",
+      call: "pool.write",
+      place: "/a/app.ts:6:1",
+      field: "value",
+    }),
+    "trouble",
+    "POST /: `.value` is read from the promise of pool.write at /a/app.ts:6:1. Write (await pool.write(...)).value",
+  ],
+  [
     "that a `return` may be missing, if the call has its `await`",
     line({
       level: 40,

@@ -65,6 +65,14 @@ export function fieldOfAwaited(place: string): string | null {
   return /[^\w$>)\]]\(\s*await [\w.]*$/.test(before) ? (/^\s*\)\??\.(\w+)/.exec(behind)?.[1] ?? null) : null;
 }
 
+/** Returns `field` for a call in `await call(…).field`, where the `await` belongs to that field; otherwise `null`. */
+export function fieldOfPromise(place: string): string | null {
+  const [before, behind] = aroundCall(place);
+  return /\bawait [\w.]*$/.test(before)
+    ? (/^\s*\??\.(?!(?:then|catch|finally)\b)(\w+)/.exec(behind)?.[1] ?? null)
+    : null;
+}
+
 /** Returns whether the whole result of a call is a condition, as in `if (!(await call(…)))` and `(await call(…)) ?? …`. */
 export function isTested(place: string): boolean {
   const [before, behind] = aroundCall(place);

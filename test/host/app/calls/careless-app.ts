@@ -314,6 +314,15 @@ export default (async (app, options) => {
   app.post("/returned-list", (request) => pool.write(request, () => [INSERT, "listed"]));
   app.post("/returned-sql", (request) => pool.write(request, () => "delete from t"));
   app.post("/uncalled", (request) => pool.write(request, () => add("uncalled")));
+  app.post("/unbracketed", async (request) => {
+    // @ts-expect-error -- the slip under test
+    const value: unknown = await pool.write(request, () => 1).value;
+    return { value };
+  });
+  app.post("/unasked", async (request) => {
+    await pool.write(request, (db) => void db.prepare("insert into t (name) values ('x') returning name").iterate());
+    return "ok";
+  });
   app.post("/unrun", async (request) => {
     await pool.write(request, (db) => {
       db.prepare("insert into t (name) values ('unrun')");

@@ -203,11 +203,20 @@ it("the log names a write that returns a function in place of calling it", async
   expect(logged.at(-1)?.place).toContain(placeOf("/uncalled", "pool.write"));
 });
 
-it("the log names a write that prepares a statement and never runs it", async () => {
-  await post("/unrun");
-  await until(() => logged.some(({ place }) => place?.includes(placeOf("/unrun", "pool.write"))));
-  expect(logged.at(-1)).toMatchObject({ reason: expect.stringContaining("Call .run()") });
+it("the log names the field that takes the `await` away from a write", async () => {
+  await post("/unbracketed");
+  await until(() => logged.some(({ place }) => place?.includes(placeOf("/unbracketed", "pool.write"))));
+  expect(logged.at(-1)).toMatchObject({ field: "value" });
 });
+
+it.each(["/unrun", "/unasked"])(
+  "the log names a write that prepares a statement and never runs it: %s",
+  async (path) => {
+    await post(path);
+    await until(() => logged.some(({ place }) => place?.includes(placeOf(path, "pool.write"))));
+    expect(logged.at(-1)).toMatchObject({ reason: expect.stringContaining("Call .run()") });
+  },
+);
 
 it("a held answer takes no bytes after its end", async () => {
   expect(await (await fetch(`${careless.address}/unsendable/more`, { method: "POST" })).text()).toBe("a");
