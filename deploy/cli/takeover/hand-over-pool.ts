@@ -162,8 +162,8 @@ export function requireTried(
 }
 
 /**
- * Waits while the next host is starting, which includes catching up and the trial of its new schema entries. Without a name it waits
- * while no other host could take over. Returns the last look at the hosts.
+ * Waits while the next host is starting, which includes catching up and the trial of its new schema entries. Without a
+ * name it waits while no other host could take over. Returns the last look at the hosts.
  */
 async function awaitStart(
   link: ClusterClient,
