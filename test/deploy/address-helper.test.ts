@@ -16,6 +16,8 @@ if (noLan !== null) process.stderr.write(`skipped: the address helper (no networ
 const BETWEEN_MS = 50;
 /** For so long the helper takes another holder for the last one. */
 const CALM_MS = 1200;
+/** After so long a silence the helper has decided whether it resets connections. */
+const GIVEN_UP_MS = 4000;
 const IPS = [
   ["IPv4", "198.18.77.201", "/24"],
   ["IPv6", "fd00:77::c9", "/64"],
@@ -391,6 +393,21 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
       for (const child of [server, client, silent]) child.kill("SIGKILL");
     },
   );
+
+  it("keeps the connections of a proxy that hangs while no other machine takes its address", async () => {
+    const [[, ip, mask]] = IPS;
+    spawnPerl("first", SERVER, "first");
+    machine(first).want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
+    await machine(first).says(ip, "held");
+    const client = spawnPerl("neighbour", CLIENT.replace("40000", "40002"), ip);
+    expect(await ask(client, "one")).toBe("first one");
+    machine(first).pause();
+    await new Promise((resolve) => void setTimeout(resolve, GIVEN_UP_MS));
+    machine(first).resume();
+    await until(() => machine(first).has(ip));
+    expect(lan.run("first", "ss", "-tnH", "state", "established")).toContain(":40002");
+    expect(await ask(client, "bye")).toBe("first bye");
+  });
 
   it("keeps an address when another one of its network moves away", async () => {
     const [one, two] = ["198.18.99.1", "198.18.99.2"];
