@@ -137,8 +137,8 @@ sub serve {
     work($_) for values %known;
 }
 
-# The address goes with a silent proxy, but its connections stay in case the proxy goes on. If it is killed instead, the kernel
-# closes them without a word, because the address is gone. So they are reset before, once another machine has the address.
+# The helper removes the address of a silent proxy, and keeps its connections in case the proxy goes on. If the watchdog kills
+# the proxy, the kernel can send no reset without the address. So the helper resets them once another machine has announced it.
 sub lapse {
     my ($address) = @_;
     my $ear = $address->{ear};
@@ -151,8 +151,8 @@ sub lapse {
     give_up($address) if $address->{has_moved} && !$is_handed_over && now() - $heard > MAX_PATIENCE;
 }
 
-# The kernel sends resets only from an address that it has. So one that went while the proxy stood still comes back for this
-# moment, without an announcement.
+# The kernel sends resets only from an address that it has. So the helper adds a removed address again for this
+# moment, and does not announce it.
 sub give_up {
     my ($address) = @_;
     $address->{held} ||= !change(NEWADDR, CREATE_NEW, $address) if $address->{lapsed};
