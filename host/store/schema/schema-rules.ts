@@ -239,7 +239,10 @@ const referencesSystem = ({ database }: SqliteConnection, name: string): boolean
 /** Checks foreign keys. Entries run with foreign keys off, as on every other host, but must leave a valid state. */
 function judgeForeignKeys({ database }: SqliteConnection): string | null {
   try {
-    const broken = database.prepare("pragma foreign_key_check").get();
+    const check = database.prepare("pragma foreign_key_check");
+    // The result has the rowid, which may be too large for a number.
+    check.setReadBigInts(true);
+    const broken = check.get();
     return broken
       ? `a row of ${String(broken["table"])} refers to a row of ${String(broken["parent"])} that is missing`
       : null;

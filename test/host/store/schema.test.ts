@@ -263,6 +263,11 @@ describe("the schema refuses", () => {
       "create table p (id integer primary key); create table t (id integer primary key, p integer references p); insert into t values (1, 1)",
       /is missing/,
     ],
+    [
+      "a foreign key that does not hold in a row with a 64-bit id",
+      "create table t (id integer primary key, up integer references t); insert into t values (1 << 60, 1)",
+      /a row of t refers to a row of t that is missing/,
+    ],
     ["a transaction", "begin; create table t (id integer primary key); commit", /one transaction/],
     ["a pragma", "pragma user_version = 3", /PRAGMA user_version/],
     ["another database", "attach ':memory:' as other", /other databases/],
