@@ -394,14 +394,28 @@ describe.skipIf(noLan !== null)("the address helper (root, ip, perl)", () => {
     },
   );
 
-  it("keeps the connections of a proxy that hangs while no other machine takes its address", async () => {
+  it.each([
+    ["no other machine takes its address", false],
+    ["the next holder passes their packets on", true],
+  ])("keeps the connections of a proxy that hangs while %s", async (_, isHandedOver) => {
     const [[, ip, mask]] = IPS;
     spawnPerl("first", SERVER, "first");
     machine(first).want(`${ip}${mask} eth0 hold 1 0.0.0.0`);
     await machine(first).says(ip, "held");
     const client = spawnPerl("neighbour", CLIENT.replace("40000", "40002"), ip);
     expect(await ask(client, "one")).toBe("first one");
+    if (isHandedOver) {
+      machine(first).want(`${ip}${mask} eth0 share 1 0.0.0.0`);
+      await machine(first).says(ip, /^shared:/);
+    }
+    const own = machine(first).detail(ip);
     machine(first).pause();
+    if (isHandedOver) {
+      await until(() => !machine(first).has(ip));
+      machine(second).want(`${ip}${mask} eth0 hold 1 ${own}`);
+      await until(() => behind(ip) === hardwareOf("second"));
+      machine(first).want(`${ip}${mask} eth0 finish 1 0.0.0.0`);
+    }
     await new Promise((resolve) => void setTimeout(resolve, GIVEN_UP_MS));
     machine(first).resume();
     await until(() => machine(first).has(ip));
