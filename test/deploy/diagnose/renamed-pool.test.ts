@@ -127,3 +127,17 @@ test("the doctor does not guess that a newer pool stands for one whose line was 
   expect(mend).toMatch(/; if main is another pool, leave it as it is, and add the former entry of blog /);
   expect(mend).toContain("hotspare restore --pool blog");
 });
+
+test.each([
+  ["a folder", "/vault", "warning"],
+  ["members", MEMBERS, "ok"],
+])("the doctor has one line for many removed pools without data in a vault on %s", (_, directory, level) => {
+  const { config } = facts();
+  const unconfigured = ["one", "two", "three"].map((id) => ({ ...ORDERS, pool: parsePoolId(id), hasData: false }));
+  const findings = diagnose(
+    facts({ config: { ...config, vault: { ...config.vault, directory } }, vault: { ...seen, unconfigured } }),
+  );
+  expect(findings.filter(({ text }) => text.includes("no configuration has"))).toMatchObject([
+    { level, text: expect.stringMatching(/no client has written: one, two, three$/) },
+  ]);
+});

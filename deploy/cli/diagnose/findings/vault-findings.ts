@@ -64,14 +64,14 @@ function unconfiguredPools(vault: Seen, facts: DoctorFacts): readonly FindingLin
   const elsewhere = new Set([...facts.differences.values()].flatMap((differences) => poolsOf({ differences }).missing));
   const lost = vault.unconfigured.filter(({ pool }) => !elsewhere.has(pool));
   const idle = lost.filter(({ hasData }) => !hasData);
-  const isOne = idle.length > 1 && isFolder(facts.config.vault.directory);
+  const isOne = idle.length > 1;
   const single = isOne ? lost.filter(({ hasData }) => hasData) : lost;
   const names = idle.map(({ pool }) => pool).join(", ");
   const text = `the vault has at least ${idle.length} pools that no configuration has, and to which no client has written: ${names}`;
-  return [
-    ...single.map((pool) => unconfigured(pool, vault, facts)),
-    ...(isOne ? [warning(SUBJECT, text, "move their folders out of pools/ in the vault")] : []),
-  ];
+  const ofIdle = isFolder(facts.config.vault.directory)
+    ? warning(SUBJECT, text, "move their folders out of pools/ in the vault")
+    : ok(SUBJECT, text);
+  return [...single.map((pool) => unconfigured(pool, vault, facts)), ...(isOne ? [ofIdle] : [])];
 }
 
 /**
