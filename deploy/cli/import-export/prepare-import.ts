@@ -240,9 +240,13 @@ class Rehearsal {
 
   #requireReferences(tables: readonly MatchedTable[]): void {
     const { database } = this.#state;
-    const [[name, rowid = null, parent] = []] = rowsOf(database, "pragma foreign_key_check");
+    const [[name, rowid = null, parent, key] = []] = rowsOf(database, "pragma foreign_key_check");
     if (name === undefined) return;
-    const reason = `refers to a missing row of ${String(parent)}. \`pragma foreign_key_check\` lists all such rows of the file`;
+    const keyColumns = database
+      .prepare('select "from" from pragma_foreign_key_list(?) where id = ? order by seq')
+      .all(String(name), Number(key))
+      .map(({ from }) => String(from));
+    const reason = `refers to a missing row of ${String(parent)} by its foreign key (${keyColumns.join(", ")}). \`pragma foreign_key_check\` lists all such rows of the file`;
     const table = tables.find((one) => one.name === name);
     if (table === undefined || rowid === null)
       throw this.#options.source.refusal(`table ${String(name)}: a row ${reason}`);

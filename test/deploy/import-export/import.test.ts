@@ -395,6 +395,12 @@ describe("hotspare import refuses", () => {
       'table t, row id = "a": it refers to a missing row of t',
     ],
     [
+      "a row with two foreign keys to one table, of which one refers to nothing",
+      "create table t (id integer primary key, up references t, next references t); insert into t values (1, 9, 1)",
+      "create table t (id integer primary key, up references t, next references t)",
+      "table t, row id = 1: it refers to a missing row of t by its foreign key (up)",
+    ],
+    [
       "two rows with one key",
       "create table t (id text, n integer not null); insert into t values ('a', 1), ('a', 2)",
       strict,
