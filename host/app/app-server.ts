@@ -24,7 +24,6 @@ import { answerWhenBusy } from "./calls/busy-thread.ts";
 import { standardAppSettings, type AppSettings } from "./app-settings.ts";
 import type { LoadedApp } from "./app.ts";
 import {
-  logFailure,
   logHandledError,
   logKeptRefusal,
   logLateFailure,
@@ -327,7 +326,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
     if (scope?.hasThrown === false && !scope.isExplained && !isHeld(reply))
       logOwnStatus(request, reply, payload, scope.calls.lastFailure?.error);
     logLateFailure(payload, request, reply);
-    if (isOfUser) watchPipedStream(payload, reply.raw, (error) => logFailure(request, error, error));
+    if (isOfUser) watchPipedStream(payload, reply.raw);
     const finish = (): unknown => finishAnswer(request, reply, { scope, payload });
     if (scope?.hasThrown === false) slips.unused(scope.calls.unused, request);
     if (scope !== null && reply.statusCode < 400) slips.succeeded(scope.calls, request);

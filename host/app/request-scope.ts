@@ -17,6 +17,7 @@ import { logFailure, logPipedObjects, sendRawError } from "./app-error.ts";
 import { holdEnd } from "./calls/held-raw-answer.ts";
 import { LeavingAnswer } from "./calls/leaving-answer.ts";
 import { OWN_CALLBACK, PoolCalls, type Slip } from "./calls/pool-calls.ts";
+import { watchBodyLength } from "./calls/responses/body-length.ts";
 import { catchPipedErrors } from "./calls/responses/piped-stream.ts";
 import { placeOfRoute } from "./calls/route-place.ts";
 import type { WritingRequest } from "./calls/watch-writes.ts";
@@ -141,6 +142,7 @@ export class RequestScope {
     this.calls.forgives = isOfUser;
     if (!isOfUser) return;
     catchPipedErrors(this.#reply.raw, (error) => this.failRaw(error));
+    watchBodyLength(this.#reply.raw, (error) => logFailure(this.#request, error, error));
     for (const raw of [this.#request.raw, this.#reply.raw]) this.calls.forgiveListeners(raw);
     // A link may log a client in, and its refusal is often a redirect.
     if (SAFE_METHODS.has(this.#request.method)) this.answer.watch(() => this.#reply.statusCode >= 300);

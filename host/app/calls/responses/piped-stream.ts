@@ -1,17 +1,14 @@
-/** Finds a stream that cannot be the body of its response. Node.js would break the connection, or leave it open, and say nothing. */
+/** Finds a stream that cannot be the body of its response. Node.js would break the connection, and say nothing. */
 import type { ServerResponse } from "node:http";
 import { Readable } from "node:stream";
 
 const NO_BYTES = "each part of a streamed response must be of type string, or bytes. Is JSON.stringify missing?";
 
 /** Call it for each payload. Later hooks may replace that, so this looks at the stream that Fastify pipes in the end. */
-export function watchPipedStream(payload: unknown, raw: ServerResponse, log: (error: Error) => void): void {
+export function watchPipedStream(payload: unknown, raw: ServerResponse): void {
   if (!(payload instanceof Readable)) return;
   raw.once("pipe", (source) => {
     if (source.readableObjectMode) refuseObjects(source, raw);
-    const declared = Number(raw.getHeader("content-length"));
-    if (Number.isInteger(declared) && raw.req.method !== "HEAD" && raw.statusCode !== 304)
-      watchLength(source, raw, declared, log);
   });
 }
 
@@ -48,16 +45,4 @@ function refuseObjects(source: Readable, raw: ServerResponse): void {
     source.destroy(new TypeError(NO_BYTES));
     return false;
   };
-}
-
-function watchLength(source: Readable, raw: ServerResponse, declared: number, log: (error: Error) => void): void {
-  let sent = 0;
-  source.on("data", (part: unknown) => (sent += isBytes(part) ? Buffer.byteLength(part) : 0));
-  raw.once("finish", () => {
-    // After an error of the stream another response has taken its place.
-    if (sent === declared || !source.readableEnded) return;
-    log(new Error(`the stream of the response has ${sent} bytes, but its content-length is ${declared}`));
-    // The client would wait for the rest for ever.
-    if (sent < declared) raw.req.socket.destroySoon();
-  });
 }

@@ -271,6 +271,13 @@ export default (async (app, options) => {
   app.post<{ Params: { bytes: string } }>("/sized/:bytes", (request, reply) =>
     reply.header("content-length", request.params.bytes).send(Readable.from(["Köln", Buffer.from("!")])),
   );
+  app.post<{ Params: { form: string; bytes: string } }>("/raw-sized/:form/:bytes", (request, { raw }) => {
+    const { form, bytes } = request.params;
+    if (form === "held") void pool.write(request, add(`raw-sized ${bytes}`));
+    if (form === "set") raw.setHeader("content-length", bytes).write("K");
+    else raw.writeHead(200, { "Content-Length": bytes }).write("4b", "hex");
+    raw.end("öln!");
+  });
   app.post("/piped-rows", (_request, { raw }) => void Readable.from([{ id: 1 }]).pipe(raw));
   app.post("/write-in-end", (request, { raw }) => void raw.end(JSON.stringify(pool.write(request, bad))));
   app.post("/without-body", async (request) => {

@@ -151,6 +151,20 @@ it("the log names a stream that is longer than its content-length, and none that
   expect(logged.filter(({ err }) => err).map(({ path }) => path)).toEqual(["/sized/5"]);
 });
 
+it.each(["head", "set", "held"])(
+  "the log names a body on reply.raw that does not fit its length (%s)",
+  async (form) => {
+    expect(await post(`/raw-sized/${form}/6`)).toBe("200");
+    expect(await post(`/raw-sized/${form}/100`).catch(() => "broken")).toBe("broken");
+    await post(`/raw-sized/${form}/5`).catch(() => null);
+    await until(() => logged.filter(({ err }) => err).length >= 2);
+    expect(logged.flatMap(({ err, place }) => (err ? [[err.message, place?.includes(APP)]] : []))).toEqual([
+      ["the body of the response has 6 bytes, but its content-length is 100", true],
+      ["the body of the response has 6 bytes, but its content-length is 5", true],
+    ]);
+  },
+);
+
 it.each(["/write-in-end", "/without-body"])("a request fails if its write without `await` does: %s", async (path) => {
   expect(await post(path)).toBe("500");
   await until(() => missing().length === 1);
