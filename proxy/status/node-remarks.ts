@@ -1,5 +1,6 @@
 /** What people should know of a node, in the same words in `hotspare status` and on the page. Pure. */
 import { isOfSecret } from "../../shared/live-config/config-status.ts";
+import { causeText } from "./cause-text.ts";
 import type { HostStatus } from "./status-view.ts";
 
 type Remarked = Partial<Omit<HostStatus, "id" | "health" | "role" | "roles" | "version">>;
@@ -15,7 +16,7 @@ export const nodeRemarks = (node: Remarked): readonly string[] => {
   const { pendingRestart = [], certificates = [], vault = null, hanging = [], alarms = [] } = node;
   return [
     offline,
-    reason,
+    reason && causeText(reason),
     protocol,
     quarantined && `in quarantine: ${quarantined}`,
     pendingRestart.length === 0

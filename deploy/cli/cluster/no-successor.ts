@@ -1,6 +1,7 @@
 /** Says why no other host could take a pool over now, from what the proxies report. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { isDataRejected } from "../../../shared/tls/reported-concerns.ts";
+import { causeText } from "../../../proxy/status/cause-text.ts";
 import type { HostStatus, PoolStatus, ProxyNodeStatus } from "../../../proxy/status/status-view.ts";
 
 /**
@@ -55,7 +56,7 @@ export function oldVaultText({ hosts, proxies }: Record<"hosts" | "proxies", rea
 function whyUnable(host: HostStatus, pool: string): string {
   const { offline = null, health, reason, protocol = null, vault = null, alarms, hanging = [], roles } = host;
   if (offline !== null) return offline;
-  if (health !== "up") return reason === null ? `it is ${health}` : `it is ${health}: ${reason}`;
+  if (health !== "up") return reason === null ? `it is ${health}` : `it is ${health}: ${causeText(reason)}`;
   if (protocol !== null) return protocol;
   // A proxy names no problem while the host starts, or after a single late write. Older ones do not say.
   if (vault?.ok === false && vault.problem !== null) return "it cannot write to the vault";

@@ -121,7 +121,7 @@ describe("status", () => {
     const { code, out, err } = await status(configOf([await proxy(), await proxy()], [1, 2]));
     expect([code, err]).toEqual([0, ""]);
     expect(out).toMatch(/main\s+serving\s+3\s+host-1\s+70\s+host-2 at 69 \(4 ms\)/);
-    expect(out).toMatch(/host-2\s+down\s+refused/);
+    expect(out).toMatch(/host-2\s+down\s+it refuses connections/);
     expect(out).toMatch(/proxy-2\s+up\s+yes/);
     expect(out).not.toContain("\u001B");
   });
@@ -182,7 +182,7 @@ describe("status", () => {
   test("names a host that runs with another copy of the configuration", async () => {
     const file = configOf([await proxy()], [1, 2]);
     expect((await status(file)).out).toMatch(/host-1\s+up\s+primary\s+0\.1\.0\s+0\.5 ± 2\.3\s+another configuration/);
-    expect((await status(file)).out).toMatch(/host-2\s+down\s+refused/);
+    expect((await status(file)).out).toMatch(/host-2\s+down\s+it refuses connections/);
   });
 
   test("says what waits for a restart of a node, and what is wrong with a node's file", async () => {
@@ -252,7 +252,7 @@ describe("status", () => {
       ],
     };
     const { out } = await status(configOf([await listener({ "/api/v1/status": body }), await nobody()], [1, 2]));
-    expect(out).toMatch(new RegExp(`host-2 +down +refused; ${problem}`));
+    expect(out).toMatch(new RegExp(`host-2 +down +it refuses connections, so its process has ended; ${problem}`));
     expect(out).toMatch(new RegExp(`proxy-2 +down +127.*; ${problem}`));
   });
 
@@ -509,7 +509,9 @@ describe("status", () => {
     };
     const text = "no failover is possible now (host-2: it cannot write to the vault)";
     expect(await shown({ able: [] }, told)).toEqual([0, expect.stringContaining(text)]);
-    expect((await shown({ able: [] }, {}))[1]).toContain("(host-2: it is down: refused)");
+    expect((await shown({ able: [] }, {}))[1]).toContain(
+      "(host-2: it is down: it refuses connections, so its process has ended)",
+    );
     const starts = { ...readOnly, roles: {}, vault: { ...readOnly.vault, problem: null } };
     const starting = { hosts: [hosts[0], { ...hosts[1], ...starts }] };
     expect((await shown({ able: [] }, starting))[1]).toContain("(host-2: it is starting)");
