@@ -8,7 +8,7 @@ import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
-import { facts, pool, primary, report, seen, standby } from "./example-facts.ts";
+import { facts, NO_JOBS, pool, primary, report, seen, standby } from "./example-facts.ts";
 
 const { status, proxies } = facts();
 const BEHIND = "HS_VAULT_BEHIND: slot 9: the last record of this host is missing";
@@ -662,6 +662,29 @@ test.each([
 ] as const)("the cure for a stalled thread fits a pool that is %s", (role, mend) => {
   const hosts = [primary, { ...standby, report: report({}, { role, tickAgeMs: 11_000 }) }];
   expect(diagnose(facts({ hosts })).find(({ text }) => text.includes("has not ticked"))?.mend).toMatch(mend);
+});
+
+test.each([
+  ["both", 11_000, /^see in dmesg whether the disk .* If it does not, find long statements/],
+  ["one", 5, /^find long statements/],
+])("the cure names the likelier cause first if %s of two pools stand still", (_, tickAgeMs, mend) => {
+  const pools = [pool({ tickAgeMs: 11_000 }), pool({ pool: "notes", tickAgeMs })];
+  const hosts = [primary, { ...standby, report: report({ pools }) }];
+  expect(diagnose(facts({ hosts })).find(({ text }) => text.includes("has not ticked"))?.mend).toMatch(mend);
+});
+
+test("failed jobs are those of the new primary, while the thread of the old one hangs", () => {
+  const serving = (epoch: number, failed: number, tickAgeMs: number): HostReport => {
+    const fence = { slot: epoch, id: "f", hash: "h", epoch, owner: `host-${epoch}`, bootId: "b" };
+    return report({}, { role: "primary", serving: true, fence, tickAgeMs, jobs: { ...NO_JOBS, failed } });
+  };
+  const hosts = [
+    { ...primary, report: serving(1, 11, 21_000) },
+    { ...standby, report: serving(2, 12, 5) },
+  ];
+  expect(diagnose(facts({ hosts })).flatMap(({ text }) => /\d+ jobs have failed/.exec(text) ?? [])).toEqual([
+    "12 jobs have failed",
+  ]);
 });
 
 test("a host whose entry differs from that of the primary may only have the older application", () => {

@@ -6,7 +6,7 @@ import type { ExplainedFinding as Finding } from "../../../deploy/cli/diagnose/f
 import { missingFirstVault } from "../../../shared/vault/vault-identity.ts";
 import { parsePoolId, parseVaultId, type NodeId } from "../../../shared/ids.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
-import { config, facts, primary, report, seen, standby, withStandby } from "./example-facts.ts";
+import { NO_JOBS, config, facts, primary, report, seen, standby, withStandby } from "./example-facts.ts";
 
 const found = (of: DoctorFacts): readonly Finding[] => diagnose(of).filter(({ level }) => level !== "ok");
 const well = facts();
@@ -34,17 +34,6 @@ const LOST = {
 };
 const FILES = { cert: "/tls/node.crt", key: "/tls/node.key" };
 const YEARS_AGO = 1_600_000_000_000;
-const NO_JOBS = {
-  later: 0,
-  waiting: 0,
-  running: 0,
-  failed: 0,
-  donePerMinute: 0,
-  waitMs: 0,
-  unclaimed: [],
-  slow: [],
-  paused: [],
-};
 const decided = { by: "ann", atMs: YEARS_AGO, reason: "disks" };
 
 test("a cluster in which all is well has no finding that is not ok", () => {

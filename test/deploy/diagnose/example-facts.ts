@@ -143,3 +143,15 @@ export const facts = (more: Partial<DoctorFacts> = {}): DoctorFacts => ({
   differences: new Map(),
   ...more,
 });
+
+export const NO_JOBS = {
+  later: 0,
+  waiting: 0,
+  running: 0,
+  failed: 0,
+  donePerMinute: 0,
+  waitMs: 0,
+  unclaimed: [],
+  slow: [],
+  paused: [],
+};

@@ -125,7 +125,7 @@ const FOLLOW_NOTICE = "do what the notice says, if it applies. It ends by itself
 
 /** What a server in another language does, and whether requests wait for its start. */
 function programs(facts: DoctorFacts): readonly FindingLine[] {
-  return reportedPools(facts).flatMap(({ host, pool, serving, program, workerProblem }) => {
+  return undeposed(reportedPools(facts)).flatMap(({ host, pool, serving, program, workerProblem }) => {
     if (!serving && program?.notice !== undefined)
       return [warning(SUBJECT, `pool ${pool} at ${host}: ${program.notice}`, FOLLOW_NOTICE)];
     // Another finding says why it does not run.
@@ -146,11 +146,17 @@ function programs(facts: DoctorFacts): readonly FindingLine[] {
   });
 }
 
+/** A primary whose thread hangs goes on reporting its last term, after another host has taken over. */
+const undeposed = <Entry extends PoolReport>(entries: readonly Entry[]): readonly Entry[] =>
+  entries.filter((own) => !entries.some((one) => one.pool === own.pool && one.serving && epochOf(one) > epochOf(own)));
+
+const epochOf = ({ fence }: PoolReport): number => fence?.epoch ?? 0;
+
 /** The findings of the view name jobs that wait. */
 function jobs(facts: DoctorFacts): readonly FindingLine[] {
   // A host that hangs still reports the jobs of its last term.
   const hosts = facts.hosts.filter(({ report }) => (report?.mainTickAgeMs ?? 0) <= STALLED_MS);
-  return reportedPools({ hosts }).flatMap(({ pool, jobs: report }) => {
+  return undeposed(reportedPools({ hosts })).flatMap(({ pool, jobs: report }) => {
     if (report === undefined) return [];
     const { failed, paused } = report;
     const failures = failed === 0 ? [] : [`${sumText(failed)} ${failed === 1 ? "job has" : "jobs have"} failed`];
@@ -169,7 +175,12 @@ function jobs(facts: DoctorFacts): readonly FindingLine[] {
 }
 
 /** A thread waits for each write to its copy of the state. */
-const OR_DISK = "If it names none, or several pools stand still at once, the disk of that machine may hang: see dmesg";
+function stallCure(host: string, pools: readonly PoolReport[]): string {
+  const ofApplication = `find long statements or loops in the application. The log of ${host} names the route and line of a loop that lasts`;
+  return pools.length > 1 && pools.every((entry) => hangProblemOf(entry, STALLED_MS) !== null)
+    ? `see in dmesg whether the disk of that machine hangs, because all its pools stand still. If it does not, ${ofApplication}`
+    : `${ofApplication}. If it names none, the disk of that machine may hang: see dmesg`;
+}
 
 function stalled(facts: DoctorFacts): readonly FindingLine[] {
   return respondingHosts(facts).flatMap(({ host, report }) => {
@@ -179,7 +190,7 @@ function stalled(facts: DoctorFacts): readonly FindingLine[] {
       report.pools.length === 0 ||
       (report.opening ?? []).length > 0 ||
       report.pools.some(({ role }) => role === "offline" || role === "restoring");
-    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}find long statements or loops in the application. The log of ${host.id} names the route and line of a loop that lasts. ${OR_DISK}`;
+    const advice = `${isStarting ? "wait: the host is starting. If this lasts, " : ""}${stallCure(host.id, report.pools)}`;
     if (ageMs <= STALLED_MS) return report.pools.flatMap((entry) => poolStalled(host.id, entry, advice));
     const states = report.pools.map(({ pool }) => trouble.hung(host.id, pool));
     const text = `the main thread of ${host.id} has not ticked for ${Math.round(ageMs)} ms`;
