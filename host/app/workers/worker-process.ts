@@ -45,9 +45,13 @@ class ForkedWorker implements AppWorkerProcess {
   readonly #process: SupervisedProcess<ToAppWorker, FromAppWorker>;
   readonly #clock: Clock;
   #cancelHeartbeat: Cancel = () => undefined;
+  #heartbeatMs: number;
+  /** Before the last heartbeat. A host that goes on runs its timers before it hears that the worker has ended. */
+  #gapMs = 0;
 
   constructor(options: AppWorkerProcessOptions) {
     this.#clock = options.clock;
+    this.#heartbeatMs = options.clock.monotonicMs();
     this.#process = new SupervisedProcess({
       clock: options.clock,
       fork: () => forkMain(options),
@@ -55,7 +59,7 @@ class ForkedWorker implements AppWorkerProcess {
       onMessage: options.onMessage,
       onExit: (how) => {
         this.#cancelHeartbeat();
-        options.onEnded(how);
+        options.onEnded(this.#explain(how, options.plan.silenceMs));
       },
     });
     const { child } = this.#process;
@@ -86,7 +90,16 @@ class ForkedWorker implements AppWorkerProcess {
     this.#process.kill(why);
   }
 
+  /** A worker that hears nothing kills itself without a word, and people would look for the cause in its code. */
+  #explain(how: string, silenceMs: number | null): string {
+    const stillMs = Math.max(this.#gapMs, this.#clock.monotonicMs() - this.#heartbeatMs);
+    if (silenceMs === null || stillMs < silenceMs || !how.endsWith("SIGKILL")) return how;
+    return `${how}: it ends itself when its host stands still, which this one did for ${Math.round(stillMs / 1000)} s`;
+  }
+
   #sendHeartbeat(child: ChildProcess): void {
+    const nowMs = this.#clock.monotonicMs();
+    [this.#gapMs, this.#heartbeatMs] = [nowMs - this.#heartbeatMs, nowMs];
     child.stdin?.write("\n");
     this.#cancelHeartbeat = this.#clock.after(HEARTBEAT_INTERVAL_MS, () => this.#sendHeartbeat(child));
   }

@@ -186,7 +186,9 @@ it("a worker ends when its host stands still, because another host may serve by 
     const onOutput = (line: string): unknown => printed.push(line);
     startWorker({ plan, unsetEnv: [], clock: standsStill, onMessage: nothing, onNotice: nothing, onOutput, onEnded });
   });
-  expect(how).toBe("it was killed by SIGKILL");
+  expect(how).toMatch(
+    /^it was killed by SIGKILL: it ends itself when its host stands still, which this one did for \d+ s$/,
+  );
   expect(isBusy()).toBe(true);
 });
 
