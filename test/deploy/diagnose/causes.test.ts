@@ -673,6 +673,24 @@ test.each([
   expect(diagnose(facts({ hosts })).find(({ text }) => text.includes("has not ticked"))?.mend).toMatch(mend);
 });
 
+test.each([
+  ["this", ["host-b", "proxy-2"], null, /^continue it with kill -CONT 4/],
+  ["this", ["host-b", "proxy-2"], "timeout", /^continue it with kill -CONT 4/],
+  ["another", ["host-a"], null, /^run hotspare doctor as root on its machine/],
+])("nobody is told to start %s machine, on which all nodes are stopped: %j, %s", (_, own, unreached, mend) => {
+  const refusal = { cause: "silent", reason: "no complete response within 2000 ms" } as const;
+  const processes = ["host-b", "proxy-2"].map((node, at) => ({ node, uid: 850, pid: 40 + at, state: "T" }));
+  const stopped = facts({
+    own: new Set(own as NodeId[]),
+    machine: { processes, load: 0, cores: 2 },
+    hosts: [primary, { ...standby, report: null, refusal, unreached }],
+    proxies: [proxies[0]!, { ...proxies[1]!, refusal }],
+    status: { ...status, hosts: [], proxies: [] },
+  });
+  const errors = diagnose(stopped).filter(({ subject, level }) => subject === "listeners" && level === "error");
+  expect(errors.map((one) => one.mend)).toEqual([expect.stringMatching(mend), expect.stringMatching(mend)]);
+});
+
 test("failed jobs are those of the new primary, while the thread of the old one hangs", () => {
   const serving = (epoch: number, failed: number, tickAgeMs: number): HostReport => {
     const fence = { slot: epoch, id: "f", hash: "h", epoch, owner: `host-${epoch}`, bootId: "b" };

@@ -25,12 +25,14 @@ export function listenerFindings(facts: DoctorFacts): readonly FindingLine[] {
     id: one.host.id,
     machine: one.host.control.host,
     isSilent: one.refusal?.cause === "silent",
+    isLate: isLate(one.host.id, one, facts),
     found: hostFindings(one, facts),
   }));
   const proxies = facts.proxies.map((one) => ({
     id: one.proxy.id,
     machine: one.proxy.gossip.host,
     isSilent: one.refusal?.cause === "silent",
+    isLate: isLate(one.proxy.id, one, facts),
     found: proxyFindings(one, facts),
   }));
   const machines = Map.groupBy([...hosts, ...proxies], ({ machine }) => machine);
@@ -39,6 +41,19 @@ export function listenerFindings(facts: DoctorFacts): readonly FindingLine[] {
     ...[...machines].flatMap(([machine, nodes]) => ofMachine(machine, nodes, { facts, elsewhere })),
   ];
 }
+
+/** Whether the node has a process that does not answer. The system accepts connections for it, until its queue is full. */
+function isLate(
+  id: string,
+  { refusal, unreached }: Pick<HostFacts, "refusal" | "unreached">,
+  { own, machine }: DoctorFacts,
+): boolean {
+  if (refusal?.cause !== "silent" || !LATE.test(refusal.reason)) return false;
+  const isHeld = own.has(id) && machine.processes.some(({ node, state }) => node === id && isStopped(state));
+  return unreached === null || isHeld;
+}
+
+const isStopped = (state: string | null): boolean => state === "T" || state === "t";
 
 /** A machine that refuses a connection is there. */
 const THERE = /ECONNREFUSED|ECONNRESET/;
@@ -75,6 +90,7 @@ function cutOff({ hosts, proxies, own, decisions, status }: DoctorFacts): readon
 interface CheckedNode {
   readonly id: string;
   readonly isSilent: boolean;
+  readonly isLate: boolean;
   readonly found: readonly FindingLine[];
 }
 
@@ -89,6 +105,7 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
   const findings = ofNodes(nodes, known);
   if (!nodes.every(({ isSilent }) => isSilent) || isLoopback(machine)) return findings;
   if (findings.some(({ level }) => level !== "error")) return besideOffline(nodes, findings, known);
+  if (nodes.some((node) => node.isLate && known.facts.own.has(node.id))) return findings;
   const names = nodes.map(({ id }) => id).join(" and ");
   const { hosts, proxies } = known.facts.status;
   // Other machines report their health.
@@ -97,6 +114,8 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
     const mend = `repair the network between this machine and ${machine}; ${names} need nothing`;
     return underOne(passingError(SUBJECT, cut, mend), findings);
   }
+  // One of several nodes would not prove that the network works: a proxy may be reached in that of the clients.
+  if (nodes.every((node) => node.isLate)) return findings;
   if (findings.some(({ text }) => THERE.test(text))) {
     const ended = `the machine ${machine} refuses connections, so it runs, but not its nodes: ${names}`;
     const isHere = nodes.some(({ id }) => known.facts.own.has(id));
@@ -140,10 +159,12 @@ const ELSEWHERE = ["certificate", "clock", "secret"] as const;
 
 function refusalFinding(
   id: string,
-  { cause, reason }: Refusal,
+  refusal: Refusal,
   { at, key, unreached }: { readonly at: string; readonly key: string; readonly unreached: string | null },
-  { machine, own, config, status }: DoctorFacts,
+  facts: DoctorFacts,
 ): FindingLine {
+  const { cause, reason } = refusal;
+  const { machine, own, config, status } = facts;
   const unit = `hotspare-${key === "control" ? "host" : "proxy"}@${id}`;
   const log =
     config.file === INSTALLED
@@ -152,8 +173,7 @@ function refusalFinding(
   const links = { states: [trouble.node(id)] };
   switch (cause) {
     case "silent":
-      // The system still accepts connections for a process that does not run.
-      if (unreached === null && LATE.test(reason)) {
+      if (isLate(id, { refusal, unreached }, facts)) {
         const isUp = status.hosts.some((host) => host.id === id && host.health === "up");
         return late(
           id,
@@ -222,7 +242,7 @@ const fewerMoves = ({ intervalMs, timeoutMs }: LateNode["health"]): string =>
     : "write health: { interval: 1s, timeout: 3s } into the configuration of the proxies";
 
 /**
- * The system accepts connections for a process that does not run, whatever the reason is. Only its own machine can tell.
+ * Only the node's own machine can tell why its process does not answer.
  *
  * @param machine `null`: the node runs on another one.
  */
@@ -233,8 +253,7 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
     });
   const { pid = null, state = null } = machine?.processes.find(({ node }) => node === id) ?? {};
   const again = `If it still does not answer, restart ${id}`;
-  if (state === "T" || state === "t")
-    return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
+  if (isStopped(state)) return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
   // Each process that waits for a disk counts for the load.
   if (state !== "D" && machine !== null && machine.load > BUSY * machine.cores) {
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;
