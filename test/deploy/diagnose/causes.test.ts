@@ -677,7 +677,7 @@ test.each([
   ["this", ["host-b", "proxy-2"], null, /^continue it with kill -CONT 4/],
   ["this", ["host-b", "proxy-2"], "timeout", /^continue it with kill -CONT 4/],
   ["another", ["host-a"], null, /^run hotspare doctor as root on its machine/],
-])("nobody is told to start %s machine, on which all nodes are stopped: %j, %s", (_, own, unreached, mend) => {
+])("the doctor advises no start of %s machine, on which all nodes are stopped: %j, %s", (_, own, unreached, mend) => {
   const refusal = { cause: "silent", reason: "no complete response within 2000 ms" } as const;
   const processes = ["host-b", "proxy-2"].map((node, at) => ({ node, uid: 850, pid: 40 + at, state: "T" }));
   const stopped = facts({
