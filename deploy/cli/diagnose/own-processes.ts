@@ -1,7 +1,7 @@
 /** Finds the processes that listen at the addresses of nodes on this machine: who runs them, and whether they are stopped. */
 import { availableParallelism, loadavg } from "node:os";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { ownersOf, readListeners, stateOf } from "../cluster/machine/listening-processes.ts";
+import { onlyProcessWith, ownersOf, readListeners, stateOf } from "../cluster/machine/listening-processes.ts";
 import type { MachineFacts, ProcessFacts } from "./findings/facts.ts";
 
 /** Never throws. @param silent the nodes whose process matters; to find one takes a look at all processes. */
@@ -21,7 +21,7 @@ export function readMachine(
   });
   const owners = ownersOf(new Set(found.flatMap(({ node, inode }) => (silent.has(node) ? [inode] : []))));
   const processes = found.map(({ node, uid, inode }): ProcessFacts => {
-    const pid = owners.get(inode) ?? null;
+    const pid = owners.get(inode) ?? (silent.has(node) ? onlyProcessWith(["proxy", "--id", node], uid) : null);
     return { node, uid, pid, state: pid === null ? null : stateOf(pid) };
   });
   return { processes, load: loadavg()[0] ?? 0, cores: availableParallelism() };

@@ -34,11 +34,10 @@ function listenerIn(line: string): readonly Listener[] {
 /** Returns the process that has each of these sockets open. It takes a look at all processes. */
 export function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, number> {
   const owners = new Map<string, number>();
-  const processes = inodes.size === 0 ? [] : namesIn("/proc").filter((name) => /^\d+$/.test(name));
-  for (const pid of processes) {
+  for (const pid of inodes.size === 0 ? [] : allProcesses()) {
     for (const descriptor of namesIn(`/proc/${pid}/fd`)) {
       const inode = /^socket:\[(\d+)\]$/.exec(linkOf(`/proc/${pid}/fd/${descriptor}`) ?? "")?.[1];
-      if (inode !== undefined && inodes.has(inode)) owners.set(inode, Number(pid));
+      if (inode !== undefined && inodes.has(inode)) owners.set(inode, pid);
     }
   }
   return owners;
@@ -57,11 +56,28 @@ export function processAt(ports: readonly number[]): ListeningProcess | null {
   for (const { port, inode } of listeners) {
     const pid = owners.get(inode);
     if (pid === undefined) continue;
-    const words = (linesIn(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");
-    return { pid, port, words };
+    return { pid, port, words: wordsOf(pid) };
   }
   return null;
 }
+
+/**
+ * Returns the process of a user whose command line has these words in a row; `null`: there is none, or several. Linux hides
+ * the sockets of a process with a capability, such as a proxy under its unit, also from its own user.
+ */
+export function onlyProcessWith(words: readonly string[], uid: number): number | null {
+  const [pid = null, ...others] = allProcesses().filter(
+    (one) =>
+      `\0${wordsOf(one).join("\0")}\0`.includes(`\0${words.join("\0")}\0`) &&
+      linesIn(`/proc/${one}/status`).some((line) => line.startsWith(`Uid:\t${uid}\t`)),
+  );
+  return others.length === 0 ? pid : null;
+}
+
+const allProcesses = (): readonly number[] => namesIn("/proc").map(Number).filter(Number.isInteger);
+
+const wordsOf = (pid: number): readonly string[] =>
+  (linesIn(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");
 
 /** The letter after the name, which may contain brackets. */
 export function stateOf(pid: number): string | null {
