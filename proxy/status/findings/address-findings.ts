@@ -3,7 +3,7 @@ import { addressAdvice, rivalAdvice } from "../address-advice.ts";
 import { isDisputed, rivalText, SAID_THERE, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, trouble, warning, type FindingLine } from "./finding-line.ts";
-import type { Around, JudgedView } from "./judged-view.ts";
+import { mayBeCutOff, type Around, type JudgedView } from "./judged-view.ts";
 
 const SUBJECT = "addresses";
 /** A route outlives the failure of the command that has set it. */
@@ -119,7 +119,12 @@ function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Findin
   const [headline, harm] =
     address.on === null
       ? [`No proxy can move the address ${address.ip}.`, sentence(STILL_ROUTED)]
-      : [`No proxy has the address ${address.ip}.`, "Clients do not reach the cluster there."];
+      : mayBeCutOff({ proxies })
+        ? [
+            `It is not known which proxy has ${address.ip}.`,
+            "Clients get through only if one of the silent proxies has it.",
+          ]
+        : [`No proxy has the address ${address.ip}.`, "Clients do not reach the cluster there."];
   const finding = bad(headline, `${harm} ${causes[0]?.detail ?? ""}`, ...causes.flatMap(({ steps }) => steps));
   return { ...finding, lines: [unheldLine(address, proxies), ...causes.flatMap(({ lines = [] }) => lines)] };
 }

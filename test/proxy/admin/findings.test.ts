@@ -730,6 +730,18 @@ test("the page of a proxy that hears neither of two others says that it may be c
   expect(page("up")).not.toContain("cut off");
 });
 
+test("a proxy that hears neither of two others does not claim that clients miss a floating address", () => {
+  const status = statusOf(followed());
+  const others = ["proxy-8", "proxy-9"].map((id) => ({ ...status.proxies[0], id, health: "down" }));
+  const proxies = [{ ...status.proxies[0], health: "up" }, ...others];
+  const addresses = [{ ip: "10.0.0.100/24", on: "eth0", pool: null, holder: null, problem: null, rival: null }];
+  expect(findings({ ...status, proxies, addresses } as typeof status)[0]).toMatchObject({
+    tone: "bad",
+    headline: "It is not known which proxy has 10.0.0.100/24.",
+    detail: expect.stringContaining("only if one of the silent proxies has it"),
+  });
+});
+
 test("the only step for an expired CA is to renew it", () => {
   const status = statusOf(followed());
   const certificates = [
