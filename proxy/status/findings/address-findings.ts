@@ -56,9 +56,21 @@ function withoutBeats(addresses: JudgedView["addresses"], proxies: JudgedView["p
     if (living.length === 0) return [];
     const text = `${by} gets no beats from ${namesOf(living)}`;
     const harm = "Proxies that do not hear one another take addresses from one another, which breaks connections";
-    const line = warning(SUBJECT, `${text}. ${harm}`, `${LET_BEATS_PASS}. ${OR_SECRET}`);
-    return [{ ...warn(`${text}.`, `${harm}.`, stepOf(LET_BEATS_PASS, `${OR_SECRET}.`)), lines: [line] }];
+    // Gossip goes on for a while after a secret was replaced.
+    const [advice, more] = living.some((other) => rejectsKey(own, other))
+      ? ["give their machines the same secret", "They have different keys: hotspare secret show names them"]
+      : [LET_BEATS_PASS, OR_SECRET];
+    const line = warning(SUBJECT, `${text}. ${harm}`, `${advice}. ${more}`);
+    return [{ ...warn(`${text}.`, `${harm}.`, stepOf(advice, `${more}.`)), lines: [line] }];
   });
+}
+
+type Proxy = JudgedView["proxies"][number];
+
+/** A node signs with its first key. */
+function rejectsKey(receiver: Proxy | undefined, { keys }: Proxy): boolean {
+  const signing = keys?.[0];
+  return signing !== undefined && receiver?.keys?.includes(signing) === false;
 }
 
 function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {

@@ -43,10 +43,10 @@ test("an offline proxy that nobody could relieve of an address must not be stopp
   expect(finding).toMatchObject({ tone: "warn", headline: "proxy-2 is offline, and still has 10.0.0.100/32." });
 });
 
-test("a proxy that gets gossip from another one, but no beats, says that UDP is blocked", () => {
+test("a proxy that gets gossip from another one, but no beats, says that UDP is blocked, unless their keys differ", () => {
   const found = (second: object) => {
     const proxies = [
-      { id: "proxy-1", health: "up", configHash: "x" },
+      { id: "proxy-1", health: "up", configHash: "x", keys: ["old", "new"] },
       { id: "proxy-2", configHash: "x", ...second },
     ];
     const addresses = [{ ...ADDRESS, problems: [], holder: "proxy-1", unheard: [{ by: "proxy-1", of: ["proxy-2"] }] }];
@@ -55,6 +55,9 @@ test("a proxy that gets gossip from another one, but no beats, says that UDP is 
   expect(found({ health: "up" })).toMatchObject([
     { headline: "proxy-1 gets no beats from proxy-2.", steps: [{ order: expect.stringContaining("Allow UDP") }] },
   ]);
+  const advice = (...keys: string[]) => found({ health: "up", keys })[0]?.lines?.[0]?.mend;
+  expect(advice("new", "old")).toMatch(/^allow UDP/);
+  expect(advice("wrong")).toMatch(/^give their machines the same secret/);
   expect(found({ health: "down" })).toEqual([]);
   expect(found({ health: "up", configHash: "without addresses" })).toEqual([]);
 });
