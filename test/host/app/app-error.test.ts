@@ -376,6 +376,15 @@ it("the host's log names both errors if the application's error handler has a bu
   ]);
 });
 
+it("the host's log counts a body once under inject, where it has no connection to close", async () => {
+  const own = await serving(async (app) => {
+    app.get("/:bytes", ({ url }, { raw }) => void raw.writeHead(200, { "content-length": url.slice(1) }).end("ok"));
+  });
+  for (const url of ["/2", "/9"]) expect((await own.fastify.inject(url)).body).toBe("ok");
+  await new Promise((resolve) => void setImmediate(resolve));
+  expect(lines).toMatchObject([{ path: "/9", err: { message: expect.stringContaining("has 2 bytes") as string } }]);
+});
+
 it("the host's log names a check without `await` in a hook of another file, once", async () => {
   const file = join(folder, "guard.js");
   writeFileSync(

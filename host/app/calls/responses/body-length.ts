@@ -1,5 +1,6 @@
 /** Finds a body that does not fit its `content-length`. Node.js says nothing, and the client gets a part, or waits for ever. */
 import type { ServerResponse } from "node:http";
+import { Socket } from "node:net";
 import { unseen } from "../../../../shared/runtime/application-place.ts";
 
 type Method<Result> = (...rest: readonly unknown[]) => Result;
@@ -24,14 +25,17 @@ export function watchBodyLength(raw: ServerResponse, log: (error: Error) => void
   });
   raw.end = unseen((...rest: readonly unknown[]) => {
     const isOver = raw.writableEnded || raw.destroyed;
+    // Under Fastify's `inject`, `end` passes its part to `write`, which counts it, too.
+    const total = sent + bytesOf(rest);
     const result = end(...rest);
     if (isOver || WITHOUT_BODY.has(raw.statusCode)) return result;
-    sent += bytesOf(rest);
     // `getHeader` does not know what only `writeHead` has got.
     const declared = Number(raw.getHeader("content-length") ?? lengthIn(headers));
-    if (!Number.isInteger(declared) || sent === declared) return result;
-    log(new Error(`the body of the response has ${sent} bytes, but its content-length is ${declared}`));
-    if (sent < declared) raw.once("finish", () => raw.req.socket.destroySoon());
+    if (!Number.isInteger(declared) || total === declared) return result;
+    log(new Error(`the body of the response has ${total} bytes, but its content-length is ${declared}`));
+    const { socket } = raw.req;
+    // `inject` has no real one.
+    if (total < declared && socket instanceof Socket) raw.once("finish", () => socket.destroySoon());
     return result;
   });
 }
