@@ -1,5 +1,6 @@
 /** The floating addresses and who has them, on the page. Pure. */
 import { troubleOf, type AddressStatus } from "../../status/address-status.ts";
+import { mayBeCutOff } from "../../status/findings/judged-view.ts";
 import type { ProxyStatus } from "../../status/proxy-status.ts";
 import { html, type Html } from "./html.ts";
 import { markOf } from "./marks.ts";
@@ -11,13 +12,14 @@ function remark(status: AddressStatus, self: string): string {
 }
 
 /** Returns nothing for a cluster without any. */
-export function addressTable({ addresses, self }: ProxyStatus): Html | null {
+export function addressTable({ addresses, self, proxies }: ProxyStatus): Html | null {
   if (addresses.length === 0) return null;
+  const unheld = mayBeCutOff({ proxies }) ? "not known" : "nobody";
   const rows = addresses.map(
     (status) =>
       html`<tr>
         <th scope="row">${status.ip}</th>
-        <td>${markOf(status.holder === null ? "bad" : "well")} <b>${status.holder ?? "nobody"}</b></td>
+        <td>${markOf(status.holder === null ? "bad" : "well")} <b>${status.holder ?? unheld}</b></td>
         <td>${status.pool ?? "all pools"}</td>
         <td class="few">${status.on ?? "by a command"}</td>
         <td>${remark(status, self)}</td>

@@ -740,6 +740,8 @@ test("a proxy that hears neither of two others does not claim that clients miss 
     headline: "It is not known which proxy has 10.0.0.100/24.",
     detail: expect.stringContaining("only if one of the silent proxies has it"),
   });
+  expect(pageOf({ ...status, proxies, addresses } as typeof status)).toContain("<b>not known</b>");
+  expect(pageOf({ ...status, addresses })).toContain("<b>nobody</b>");
 });
 
 test("the only step for an expired CA is to renew it", () => {
