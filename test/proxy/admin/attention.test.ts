@@ -7,6 +7,7 @@ import { findings } from "../../../proxy/status/findings/findings.ts";
 import { parsePoolId } from "../../../shared/ids.ts";
 import type { JobReport } from "../../../shared/wire/job-report.ts";
 import { LOST_FILES } from "../../../shared/wire/stranded.ts";
+import { NO_JOBS } from "../../deploy/diagnose/example-facts.ts";
 import { C } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";
@@ -103,25 +104,14 @@ test("lost files get no all-clear during a takeover, nor before the new primary 
 
 test("jobs that wait get no all-clear while a new primary has not counted them, or its worker does not start", () => {
   const well = statusOf(followed());
-  const none = {
-    later: 0,
-    waiting: 0,
-    running: 0,
-    failed: 0,
-    donePerMinute: 0,
-    waitMs: 0,
-    unclaimed: [],
-    slow: [],
-    paused: [],
-  };
   const withJobs = (jobs: JobReport | null, alarms: string[] = []): typeof well => ({
     ...well,
     pools: well.pools.map((pool) => ({ ...pool, jobs })),
     hosts: well.hosts.map((host) => ({ ...host, alarms })),
   });
-  const jobs = { ...none, waiting: 1, waitMs: 90_000, unclaimed: ["mial"] };
+  const jobs = { ...NO_JOBS, waiting: 1, waitMs: 90_000, unclaimed: ["mial"] };
   const waits = withJobs(jobs, ["main: jobs named mial wait, and no worker runs them"]);
-  const events = [waits, waits, withJobs(null), withJobs(jobs), waits, withJobs(none)].map(next);
+  const events = [waits, waits, withJobs(null), withJobs(jobs), waits, withJobs(NO_JOBS)].map(next);
   expect(events).toMatchObject([[], [{ headline: "Jobs of main wait." }], [], [], [], [{ isOver: true }]]);
 });
 
