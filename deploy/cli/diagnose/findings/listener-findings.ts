@@ -114,7 +114,7 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
     const mend = `repair the network between this machine and ${machine}; ${names} need nothing`;
     return underOne(passingError(SUBJECT, cut, mend), findings);
   }
-  // One of several nodes would not prove that the network works: a proxy may be reached in that of the clients.
+  // All nodes must accept connections: a proxy may do so in the clients' network while the nodes' network is down.
   if (nodes.every((node) => node.isLate)) return findings;
   if (findings.some(({ text }) => THERE.test(text))) {
     const ended = `the machine ${machine} refuses connections, so it runs, but not its nodes: ${names}`;

@@ -34,7 +34,7 @@ export function watchBodyLength(raw: ServerResponse, log: (error: Error) => void
     if (!Number.isInteger(declared) || total === declared) return result;
     log(new Error(`the body of the response has ${total} bytes, but its content-length is ${declared}`));
     const { socket } = raw.req;
-    // `inject` has no real one.
+    // The client would wait for the rest for ever. `inject` has no socket to close.
     if (total < declared && socket instanceof Socket) raw.once("finish", () => socket.destroySoon());
     return result;
   });
@@ -48,7 +48,7 @@ function bytesOf([part, encoding]: readonly unknown[]): number {
   return Buffer.byteLength(part, typeof encoding === "string" && Buffer.isEncoding(encoding) ? encoding : "utf8");
 }
 
-/** Finds nothing in headers that come as a list, as from code that passes on the response of another server. */
+/** Reads headers only from an object. The host does not check a response whose headers come as a list. */
 function lengthIn(headers: unknown): unknown {
   if (typeof headers !== "object" || headers === null) return undefined;
   return Object.entries(headers).find(([name]) => name.toLowerCase() === "content-length")?.[1];
