@@ -79,6 +79,8 @@ export const troubleOf = ({
       ? `another machine uses it, too, with the hardware address ${rival}`
       : `the machine of ${rivalProxy} uses it, too`);
 
+export const AS_IF_CUT_OFF = "this proxy hears no other one and reaches no host that can write, as if it were cut off";
+
 export function problemOf(states: ReadonlyMap<string, string>, ip: string, on: string | null): string | null {
   // The last problem of an address that is free counts until an attempt succeeds, or until the helper forgets it.
   const state = states.get(ip)?.replace(/^(?:free|checking):/, "");
@@ -86,7 +88,7 @@ export function problemOf(states: ReadonlyMap<string, string>, ip: string, on: s
   const [kind = "", detail = ""] = /^([^:]*):?([^]*)$/.exec(state ?? "")?.slice(1) ?? [];
   switch (kind) {
     case "alone":
-      return "this proxy hears no other one and reaches no host that can write, as if it were cut off";
+      return AS_IF_CUT_OFF;
     case "silent":
       return "the address helper does not answer. Start it on this machine";
     case "absent":

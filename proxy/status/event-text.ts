@@ -4,6 +4,7 @@ import { FENCE_OUTDATED } from "../../shared/wire/eligibility.ts";
 import { largeCommitText } from "../../shared/wire/large-commit.ts";
 import type { AddressEvent } from "../core/addresses/address-events.ts";
 import type { ChangeEvent } from "../core/change-events.ts";
+import { AS_IF_CUT_OFF } from "./address-status.ts";
 import { causeText } from "./cause-text.ts";
 import { drillText } from "./drill-text.ts";
 import { spanText } from "../../shared/runtime/output/time-text.ts";
@@ -106,6 +107,8 @@ const whyText = (cause: string | null): string => (cause ? `: ${causeText(cause,
 
 function addressText({ address, from, holder, reason, cause }: AddressEvent): EventText {
   if (holder === null) {
+    if (reason === AS_IF_CUT_OFF)
+      return told("bad", `it is not known which proxy has the address ${address}: ${reason}`);
     const why = reason === null ? "" : `. This machine cannot have it: ${reason}`;
     return told("bad", `no proxy has the address ${address}${why}`);
   }

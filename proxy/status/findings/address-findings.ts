@@ -4,6 +4,7 @@ import { isDisputed, rivalText, SAID_THERE, type AddressRival, type ClusterAddre
 import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import { passingError, trouble, warning, type FindingLine } from "./finding-line.ts";
 import { mayBeCutOff, type Around, type JudgedView } from "./judged-view.ts";
+import { COMPARE_MACHINES, isRefusing } from "./silent-findings.ts";
 
 const SUBJECT = "addresses";
 /** A route outlives the failure of the command that has set it. */
@@ -137,7 +138,10 @@ function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Findin
             "Clients get through only if one of the silent proxies has it.",
           ]
         : [`No proxy has the address ${address.ip}.`, "Clients do not reach the cluster there."];
-  const finding = bad(headline, `${harm} ${causes[0]?.detail ?? ""}`, ...causes.flatMap(({ steps }) => steps));
+  // A refusal has come through the network.
+  const isRefused = mayBeCutOff({ proxies }) && proxies.some(isRefusing);
+  const steps = isRefused ? [COMPARE_MACHINES] : causes.flatMap((cause) => cause.steps);
+  const finding = bad(headline, `${harm} ${causes[0]?.detail ?? ""}`, ...steps);
   return { ...finding, lines: [unheldLine(address, proxies), ...causes.flatMap(({ lines = [] }) => lines)] };
 }
 

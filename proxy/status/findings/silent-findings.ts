@@ -45,19 +45,24 @@ export function silentProxies(
   ];
 }
 
-const isRefusing = ({ reason = null }: ProxyNodeStatus): boolean => reason !== null;
+export const isRefusing = ({ reason = null }: ProxyNodeStatus): boolean => reason !== null;
+
+export const COMPARE_MACHINES = step(
+  "Compare the secret, the certificates and the clocks of these machines.",
+  "",
+  "hotspare doctor",
+);
 
 /** They run. If several refuse this proxy, the cause is here. */
 function refusedBy(proxies: JudgedView["proxies"], self: string): Finding {
   const [first] = proxies;
   const where = proxies.length > 1 ? ` The cause is probably on the machine of ${self}.` : "";
-  const compare = step("Compare the secret, the certificates and the clocks of these machines.", "", "hotspare doctor");
   const detail = `${first?.reason}.${where}`;
   // Either side may have rejected the other's certificate, and hosts may do the same.
   if (/certificate/i.test(first?.reason ?? ""))
-    return warn(`A certificate keeps ${self} from reaching ${namesOf(proxies)}.`, detail, compare);
+    return warn(`A certificate keeps ${self} from reaching ${namesOf(proxies)}.`, detail, COMPARE_MACHINES);
   const headline = `${namesOf(proxies)} ${proxies.length === 1 ? "rejects" : "reject"} the messages of ${self}.`;
-  return warn(headline, `${detail} Clients are served meanwhile.`, compare);
+  return warn(headline, `${detail} Clients are served meanwhile.`, COMPARE_MACHINES);
 }
 
 const isMinority = (proxies: JudgedView["proxies"]): boolean => {

@@ -1,5 +1,6 @@
 /** The sentence at the top of the page, for each kind of trouble, from the core's own state. */
 import { describe, expect, test } from "vitest";
+import { AS_IF_CUT_OFF } from "../../../proxy/status/address-status.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { findings } from "../../../proxy/status/findings/findings.ts";
@@ -742,6 +743,20 @@ test("a proxy that hears neither of two others does not claim that clients miss 
   });
   expect(pageOf({ ...status, proxies, addresses } as typeof status)).toContain("<b>not known</b>");
   expect(pageOf({ ...status, addresses })).toContain("<b>nobody</b>");
+});
+
+test("a proxy that the others refuse does not send people to the network for a floating address", () => {
+  const status = statusOf(followed());
+  const addresses = [
+    { ip: "10.0.0.100/24", on: "eth0", pool: null, holder: null, problem: AS_IF_CUT_OFF, rival: null },
+  ];
+  const firstOrder = (reason: string | null): string | undefined => {
+    const others = ["proxy-8", "proxy-9"].map((id) => ({ ...status.proxies[0], id, health: "down", reason }));
+    const proxies = [{ ...status.proxies[0], health: "up" }, ...others];
+    return findings({ ...status, proxies, addresses } as typeof status)[0]?.steps[0]?.order;
+  };
+  expect(firstOrder("Invalid signature")).toMatch(/^Compare the secret/);
+  expect(firstOrder(null)).toMatch(/^Check the network/);
 });
 
 test("the only step for an expired CA is to renew it", () => {

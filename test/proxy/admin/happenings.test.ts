@@ -1,5 +1,6 @@
 /** What the page tells of the past, from the core's own events. */
 import { expect, test } from "vitest";
+import { AS_IF_CUT_OFF } from "../../../proxy/status/address-status.ts";
 import { happenings } from "../../../proxy/admin/page/happenings.ts";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
@@ -71,4 +72,7 @@ test("the history shows an address that no proxy has, with the reason if this ma
     "no proxy has the address 10.0.0.100. This machine cannot have it: the interface eth0 is not connected",
   ]);
   expect(logged([0, { ...lost, reason: null }])).toEqual(["no proxy has the address 10.0.0.100"]);
+  expect(logged([0, { ...lost, reason: AS_IF_CUT_OFF }])).toEqual([
+    `it is not known which proxy has the address 10.0.0.100: ${AS_IF_CUT_OFF}`,
+  ]);
 });
