@@ -2,7 +2,9 @@
  * Merges what several proxies see into one view. While a changed configuration goes from machine to machine, one proxy
  * may have a pool or a host that the others lack, and clients already use it. Pure.
  */
+import { namesOf } from "../../../proxy/status/findings/finding.ts";
 import { lostPools } from "../../../proxy/status/lost-pools.ts";
+import { FEW_ALIKE } from "../../../proxy/status/node-remarks.ts";
 import type { PoolStatus, View } from "../../../proxy/status/status-view.ts";
 
 export interface ViewOfProxy {
@@ -95,10 +97,13 @@ export function differenceText(seen: Seen, shown: View): string | null {
     if (other === undefined || other.health === health) return [];
     return [`${id} is ${health}${reason === null ? "" : ` (${reason})`}`];
   });
-  const pools = seen.pools.flatMap(({ id, primary, epoch }) => {
-    const other = shown.pools.find((pool) => pool.id === id);
-    if (other === undefined || (other.primary === primary && other.epoch === epoch)) return [];
-    return [primary === null ? `no host serves ${id}` : `${primary} serves ${id} in epoch ${epoch}`];
+  const differing = seen.pools.filter(({ id, primary, epoch }) =>
+    shown.pools.some((other) => other.id === id && (other.primary !== primary || other.epoch !== epoch)),
+  );
+  const pools = [...Map.groupBy(differing, ({ primary }) => primary)].flatMap(([primary, alike]) => {
+    const serves = `${primary ?? "no host"} serves`;
+    if (alike.length > FEW_ALIKE) return [`${serves} ${namesOf(alike)}`];
+    return alike.map(({ id, epoch }) => `${serves} ${id}${primary === null ? "" : ` in epoch ${epoch}`}`);
   });
   const all = [...hosts, ...pools];
   return all.length === 0 ? null : `it sees otherwise: ${all.join(", ")}`;
