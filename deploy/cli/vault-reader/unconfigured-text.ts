@@ -10,6 +10,9 @@ export function unconfiguredText({ pool, records, stateBytes, writtenMs }: Uncon
   return `the vault has pool ${pool}, which no configuration has: ${records} records${size}${written}`;
 }
 
+/** Stands for the newer pool if there are several, because the vault does not say which of them it is. */
+export const ONE_OF_SEVERAL = "<new id>";
+
 /**
  * An id without data is not worth writing back. Neither is that of a pool that began by mistake in the place of one that
  * serves again, because that one would be lost in turn. `newer`: the pool that may have taken its place; `null`: none has.
@@ -25,8 +28,13 @@ export function unconfiguredAdvice(
   // Hosts report only pools with data, and `pool forget` takes no others.
   if (!hasData)
     return isFolder(place) ? `no client has written to it: ${away}` : "nothing, because no client has written to it";
-  if (newer !== null)
-    return `if ${newer} is only a new id for it, write id: ${pool} into every copy of the configuration again, in place of that id; what pool ${newer} has got meanwhile stays in the vault: get it with ${restore(newer, isServer)}; if ${newer} is another pool, leave it as it is, and add the former entry of ${pool} to every copy, or get its data with ${restore(pool, isServer)}; if nobody needs the data of ${pool}, ${away}`;
+  if (newer !== null) {
+    const [which, that, unrelated] =
+      newer === ONE_OF_SEVERAL
+        ? ["one of them", "that pool", "they are other pools, leave them as they are"]
+        : [newer, `pool ${newer}`, `${newer} is another pool, leave it as it is`];
+    return `if ${which} is only a new id for it, write id: ${pool} into every copy of the configuration again, in place of that id; what ${that} has got meanwhile stays in the vault: get it with ${restore(newer, isServer)}; if ${unrelated}, and add the former entry of ${pool} to every copy, or get its data with ${restore(pool, isServer)}; if nobody needs the data of ${pool}, ${away}`;
+  }
   if (isServer)
     return `it has the files of a server: get them with ${restore(pool, true)}, then ${away}; ${SERVE_BESIDE}`;
   const made =
@@ -48,4 +56,4 @@ export const awayText = (pool: string, place: string): string =>
     : `run hotspare pool forget ${pool} as soon as hotspare status names that pool`;
 
 const restore = (pool: string, isServer = false): string =>
-  `hotspare restore --pool ${pool} --to ${pool.startsWith("<") ? "new" : pool}${isServer ? "-files" : ".db"}`;
+  `hotspare restore --pool ${pool} --to ${pool === ONE_OF_SEVERAL ? "new" : pool}${isServer ? "-files" : ".db"}`;

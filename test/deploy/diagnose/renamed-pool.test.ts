@@ -98,7 +98,9 @@ test("the doctor does not guess which of two new pools has taken the place of an
   expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({
     level: "error",
     text: expect.stringMatching(/; the pools main, shop are newer$/),
-    mend: expect.stringContaining("hotspare restore --pool <new id> --to new.db"),
+    mend: expect.stringMatching(
+      /^if one of them is only .* hotspare restore --pool <new id> --to new\.db; if they are/,
+    ),
   });
 });
 

@@ -9,7 +9,12 @@ import { isNetwork, type FileSystem } from "../../../../shared/vault/mount.ts";
 import { isFolder } from "../../../../shared/vault/vault-place.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { formatBytes } from "../../terminal/format-bytes.ts";
-import { awayText, unconfiguredAdvice, unconfiguredText } from "../../vault-reader/unconfigured-text.ts";
+import {
+  awayText,
+  ONE_OF_SEVERAL,
+  unconfiguredAdvice,
+  unconfiguredText,
+} from "../../vault-reader/unconfigured-text.ts";
 import { respondingHosts, type DoctorFacts, type PoolFileFacts, type VaultFacts } from "./facts.ts";
 import {
   passingError,
@@ -105,7 +110,11 @@ function unconfigured(lost: UnconfiguredPool, vault: Seen, facts: DoctorFacts): 
   // The vault does not say which of several new pools has the routes of this one.
   if (replacing.length > 1) {
     const names = replacing.map(({ pool }) => pool).join(", ");
-    return lastingError(SUBJECT, `${text}; the pools ${names} are newer`, unconfiguredAdvice(lost, "<new id>", place));
+    return lastingError(
+      SUBJECT,
+      `${text}; the pools ${names} are newer`,
+      unconfiguredAdvice(lost, ONE_OF_SEVERAL, place),
+    );
   }
   const what = stateOf(newer.pool, facts) === "serving" ? "serves now" : "takes its place";
   const advice = unconfiguredAdvice(lost, newer.pool, place);
