@@ -2,10 +2,10 @@
 import { dirname, resolve } from "node:path";
 import { sourceAt } from "./source-text.ts";
 
-export interface ImportedName {
+export interface CalledName {
   /** As the module calls it: `isFree`, or `seats.isFree`. */
   readonly name: string;
-  /** Reads the other file. */
+  /** Reads other files. */
   readonly isAsync: () => boolean;
 }
 
@@ -14,14 +14,33 @@ const REQUIRE = /^const (\w+|\{[^{}]*\})\s*=\s*require\(["'](\.\.?\/[^"']+)["']\
 const ENDINGS = ["", ".js", "/index.js"];
 
 /** @param calls the code in which the caller looks for calls. It names the members of a whole module. */
-export function importedNames(place: string, calls: string): readonly ImportedName[] {
+export function importedNames(place: string, calls: string): readonly CalledName[] {
+  return importsOf(place, calls).map(({ name, exported, files }) => ({
+    name,
+    isAsync: () => files.some((file) => definesAsync(sourceAt(file), exported)),
+  }));
+}
+
+/** Returns the file from which a module takes a name, and the name there; `null`: it takes it from no file of the application. */
+export function originOf(place: string, name: string): { readonly file: string; readonly exported: string } | null {
+  const found = importsOf(place, "").find((one) => one.name === name);
+  const file = found?.files.find((one) => sourceAt(one) !== "");
+  return found === undefined || file === undefined ? null : { file, exported: found.exported };
+}
+
+interface Import {
+  readonly name: string;
+  readonly exported: string;
+  /** The files that its path may mean. */
+  readonly files: readonly string[];
+}
+
+function importsOf(place: string, calls: string): readonly Import[] {
   const source = sourceAt(place);
-  return [...source.matchAll(IMPORT), ...source.matchAll(REQUIRE)].flatMap(([, clause = "", path = ""]) =>
-    namesOf(clause, calls).map(([name, exported]) => ({
-      name,
-      isAsync: () => ENDINGS.some((end) => definesAsync(sourceAt(resolve(dirname(place), path + end)), exported)),
-    })),
-  );
+  return [...source.matchAll(IMPORT), ...source.matchAll(REQUIRE)].flatMap(([, clause = "", path = ""]) => {
+    const files = ENDINGS.map((end) => resolve(dirname(place), path + end));
+    return namesOf(clause, calls).map(([name, exported]) => ({ name, exported, files }));
+  });
 }
 
 /** Returns each name in the importing module with that in the exporting one. */

@@ -123,7 +123,17 @@ function flattened(code: string): string {
   });
 }
 
-function withoutBlocks(code: string): string {
+/** Returns the code before that bracket closes all others. A function without a block ends with its statement. */
+export function upToEnd(code: string, closing: string): string {
+  let depth = 0;
+  for (const { 0: token, index } of code.matchAll(/[(){};]/g)) {
+    if (token !== ";") depth += "({".includes(token) ? 1 : -1;
+    if (depth <= 0 && (token === closing || token === ";")) return code.slice(0, index);
+  }
+  return "";
+}
+
+export function withoutBlocks(code: string): string {
   const outer = code.replaceAll(/\{[^{}]*\}/g, "");
   return outer === code ? code : withoutBlocks(outer);
 }

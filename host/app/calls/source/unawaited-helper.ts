@@ -1,10 +1,11 @@
 /**
  * Finds a route or hook that takes the promise of an `async` function for its result. No error shows that: a promise passes each
- * test, and its fields are `undefined`. It knows the functions that its file defines or imports, and in doubt finds nothing.
+ * test, and its fields are `undefined`. It knows the functions and methods that its file defines or imports, and in doubt finds nothing.
  */
-import { importedNames } from "./imported-functions.ts";
+import { calledMethods } from "./async-methods.ts";
+import { importedNames, type CalledName } from "./imported-functions.ts";
 import type { MissedValue } from "./missed-value.ts";
-import { aroundCall, bareCode, sourceAt } from "./source-text.ts";
+import { aroundCall, bareCode, sourceAt, upToEnd } from "./source-text.ts";
 
 const ASYNC = /\basync function (\w+)|\bconst (\w+)\s*=\s*async\b/g;
 const ARGUMENTS = String.raw`\((?:[^()]|\([^()]*\))*\)`;
@@ -16,53 +17,60 @@ const HOOK = /\.(?:addHook|decorate)(?=\()|\b(?:function \w+|const \w+\s*=\s*(?:
 /** @param place of the route. */
 export function unawaitedHelper(place: string): MissedValue | null {
   const [before, behind, route] = aroundCall(place);
-  return findMisuse(place, `${before}${route}${behind}`, { at: before.length, text: route });
+  return misuseFinder(place, `${before}${route}${behind}`)({ at: before.length, text: route });
 }
 
 /** The same for the hooks of a file. A check of access usually stands there, and a promise lets everybody pass. */
 export function unawaitedInHooks(file: string): readonly MissedValue[] {
   const code = bareCode(file);
+  const findMisuse = misuseFinder(file, code);
   return [...code.matchAll(HOOK)].flatMap(({ 0: head, index }) => {
     const at = index + head.length;
-    return findMisuse(file, code, { at, text: upToEnd(code.slice(at), head.startsWith(".") ? ")" : "}") }) ?? [];
+    return findMisuse({ at, text: upToEnd(code.slice(at), head.startsWith(".") ? ")" : "}") }) ?? [];
   });
 }
 
-/** Returns the code before that bracket closes all others. A function without a block ends with its statement. */
-function upToEnd(code: string, closing: string): string {
-  let depth = 0;
-  for (const { 0: token, index } of code.matchAll(/[(){};]/g)) {
-    if (token !== ";") depth += "({".includes(token) ? 1 : -1;
-    if (depth <= 0 && (token === closing || token === ";")) return code.slice(0, index);
-  }
-  return "";
+interface Part {
+  readonly at: number;
+  readonly text: string;
 }
 
-/** @param code the whole file of `place`, of which only `part` is searched. */
-function findMisuse(
-  place: string,
-  code: string,
-  part: { readonly at: number; readonly text: string },
-): MissedValue | null {
+/**
+ * Returns a function that searches parts of a file. The search runs in the thread that serves, and a file may have hundreds of
+ * hooks, so it judges each name only once.
+ *
+ * @param code the whole file of `place`.
+ */
+function misuseFinder(place: string, code: string): (part: Part) => MissedValue | null {
+  const file = place.replace(/(?::\d+)+$/, "");
   const definitions = (name: string): number =>
     code.match(new RegExp(String.raw`\b(?:function|const|let|var) ${name}\b(?!\s*=\s*require\()`, "g"))?.length ?? 0;
   const own = [...code.matchAll(ASYNC)].map(([, declared, assigned]) => {
     const name = declared ?? assigned ?? "";
     return { name, isAsync: () => definitions(name) === 1 };
   });
-  const imported = importedNames(place, part.text).filter(({ name }) => definitions(name) === 0);
-  for (const { name, isAsync } of [...own, ...imported]) {
-    const at = misusedAt(name, part.text) ?? keptInRequestAt(name, part.text, code);
-    if (at === null || !isAsync()) continue;
-    const line = sourceAt(place)
-      .slice(0, part.at + at)
-      .split("\n").length;
-    return {
-      place: `${place.replace(/(?::\d+)+$/, "")}:${line}`,
-      reason: `${name}(…) returns a promise. Write \`await\` before it`,
-    };
-  }
-  return null;
+  const imported = importedNames(file, code).map(({ name, isAsync }) => ({
+    name,
+    isAsync: () => definitions(name) === 0 && isAsync(),
+  }));
+  const known = [...own, ...imported, ...calledMethods(file, code)];
+  const cleared = new Set<CalledName>();
+  return (part) => {
+    for (const called of known) {
+      const { name, isAsync } = called;
+      if (cleared.has(called) || !part.text.includes(`${name}(`)) continue;
+      const at = misusedAt(name, part.text) ?? keptInRequestAt(name, part.text, code);
+      if (at === null) continue;
+      if (isAsync()) {
+        const line = sourceAt(file)
+          .slice(0, part.at + at)
+          .split("\n").length;
+        return { place: `${file}:${line}`, reason: `${name}(…) returns a promise. Write \`await\` before it` };
+      }
+      cleared.add(called);
+    }
+    return null;
+  };
 }
 
 /** Returns the position of a call whose promise the code tests, or asks for a field. */

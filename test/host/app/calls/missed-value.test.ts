@@ -138,6 +138,45 @@ it.each([
   expect(unawaitedHelper(`${file}:${line}:5`)?.place ?? null).toBe(isNamed ? `${file}:${line + 1}` : null);
 });
 
+const REPO = "class Repo {\n  constructor(pool) { this.pool = pool; }\n  async find(id) { return 1; }\n}";
+
+it.each([
+  [`${REPO}\nconst repo = new Repo(pool);`, "", true],
+  ["const repo = { all() { return []; }, find: async () => 1 };", "", true],
+  ['const Repo = require("./FILE");\nconst repo = new Repo(pool);', `module.exports = ${REPO};`, true],
+  ['import { Repo } from "./FILE.js";\nconst repo: Repo = new Repo(pool);', `export ${REPO}`, true],
+  ['import repo from "./FILE.js";', `${REPO}\nexport default new Repo();`, true],
+  ['const repo = require("./FILE");', "module.exports = { async find() {} };", true],
+  ['import { repo } from "./FILE.js";', `${REPO}\nexport const repo = [{ id: 1 }];`, false],
+  [`${REPO}\nconst repo = new Repo(pool).rows;`, "", false],
+  [`${REPO}\nconst repo = new Map();`, "", false],
+  [`${REPO}\nconst repo = new Repo();\n{ const repo = [];`, "", false],
+  ["class Repo { find() { return { async find() {} }; } }\nconst repo = new Repo();", "", false],
+  ['import repo from "./FILE.js";', 'import repo from "./FILE.js";\nexport default repo;', false],
+])("after `%s` the host judges a test of repo.find, with the other file `%s`: %s", (head, other, isNamed) => {
+  const [file, helper] = [join(folder, `route-${(files += 1)}.js`), `helper-${files}`];
+  writeFileSync(join(folder, `${helper}.js`), other.replace("FILE", helper));
+  writeFileSync(
+    file,
+    `${head.replace("FILE", helper)}\napp.get("/", async () => {\nif (!repo.find(1)) return 404;\n});`,
+  );
+  const line = head.split("\n").length + 1;
+  expect(unawaitedHelper(`${file}:${line}:5`)?.place ?? null).toBe(isNamed ? `${file}:${line + 1}` : null);
+});
+
+it.each([
+  ['app.decorate("NAME", async (req) => 1);', true],
+  ['async function load(req) {}\napp.decorate("NAME", load);', true],
+  ['app.decorate("NAME", (req) => 1);', false],
+  ['one.decorate("NAME", async () => 1);\nother.decorate("NAME", () => 1);', false],
+])("the host judges a decorator without await by the plugin `%s`: %s", (plugin, isNamed) => {
+  const [file, other] = [join(folder, `route-${(files += 1)}.js`), join(folder, `plugin-${files}.js`)];
+  writeFileSync(other, plugin.replaceAll("NAME", `user${files}`));
+  noteApplicationFile(other);
+  writeFileSync(file, `app.addHook("preHandler", async (req) => {\n  req.user = app.user${files}(req);\n});`);
+  expect(unawaitedInHooks(file).map(({ place }) => place)).toEqual(isNamed ? [`${file}:2`] : []);
+});
+
 it.each([
   ["on one line", ["app.post('/a', async (r) => { const { value } = await pool.write(r, f); return value; });"]],
   ["before a variable of the same name", ["const { value } = await pool.write(r, f);", "const { value } = r.body;"]],
