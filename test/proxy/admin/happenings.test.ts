@@ -66,6 +66,13 @@ test("the history shows the interruption of a pool only if it lasted long", () =
   expect(logged([0, gone], [3000, served])).toHaveLength(2);
 });
 
+test("the history does not blame one job for a commit that jobs may have shared", () => {
+  const commit = { lsn: 118, atMs: 0, host: A, request: null, what: "changed 72 rows of member", size: 72 };
+  expect(logged([0, { type: "large-commit", pool: MAIN, ...commit }])).toEqual([
+    "main: one or many jobs, undo, or another write without a request changed 72 rows of member (LSN 118)",
+  ]);
+});
+
 test("the history shows an address that no proxy has, with the reason if this machine knows it", () => {
   const lost = { type: "address", address: "10.0.0.100", from: A, holder: null } as const;
   expect(logged([0, { ...lost, reason: "the interface eth0 is not connected" }])).toEqual([
