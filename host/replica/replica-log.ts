@@ -2,7 +2,7 @@
 import type { Log } from "../../shared/log.ts";
 import { roleOf } from "../core/replica/step.ts";
 import { phasesOf } from "../core/replica/takeover-phases.ts";
-import type { ReplicaState } from "../core/replica/state.ts";
+import type { ReplicaState, ReplicaStep } from "../core/replica/state.ts";
 import type { CopyFault } from "./copy-watch.ts";
 
 export class ReplicaLog {
@@ -14,8 +14,9 @@ export class ReplicaLog {
   }
 
   /** @param isUntried whether schema entries wait for their trial, which may show the same problem again */
-  logChange(before: ReplicaState, after: ReplicaState, isUntried: boolean): void {
-    this.#logRole(before, after);
+  logChange(before: ReplicaState, step: ReplicaStep, isUntried: boolean): void {
+    const after = step.state;
+    this.#logRole(before, step);
     if (before.newestFence?.id !== after.newestFence?.id && after.newestFence) {
       const { epoch, owner, slot } = after.newestFence;
       this.#log.info({ epoch, owner, slot }, "newest fence");
@@ -35,7 +36,7 @@ export class ReplicaLog {
     else this.#log.error({ code: fault.error.code, slot, reason: fault.error.message }, "alarm");
   }
 
-  #logRole(before: ReplicaState, after: ReplicaState): void {
+  #logRole(before: ReplicaState, { state: after, effects }: ReplicaStep): void {
     const [from, to] = [roleOf(before), roleOf(after)];
     if (from === to) return;
     const { phase } = after;
@@ -44,8 +45,10 @@ export class ReplicaLog {
       const fields = { from, to, epoch, reason: after.lastTerm?.reason, phasesMs: phasesOf(phase.primary.timings) };
       return this.#log.info(fields, "serving");
     }
+    // The sender of an order waits only for a moment, and does not hear of a later refusal.
+    const refusal = effects.find((effect) => effect.type === "answer-order")?.answer.reason ?? "";
     const reason =
-      phase.type === "fenced" ? phase.reason : phase.type === "taking-over" ? phase.takeover.order.cause : "";
+      phase.type === "fenced" ? phase.reason : phase.type === "taking-over" ? phase.takeover.order.cause : refusal;
     this.#log.info({ from, to, reason, slot: after.applied?.slot ?? 0 }, "role changed");
   }
 

@@ -574,7 +574,7 @@ export class Replica implements PoolAccess {
     const { state, effects } = step;
     this.#state = state;
     this.#receiptDraft = recordStep(this.#receiptDraft, before, step);
-    this.#replicaLog.logChange(before, state, this.#effects.trial.untried !== null);
+    this.#replicaLog.logChange(before, step, this.#effects.trial.untried !== null);
     this.#onTransition(before, state);
     for (const effect of effects) this.#effects.perform(effect);
     if (isUnrecoverable(state) && !isUnrecoverable(before)) this.recordSyncFailure(syncFailureOf(state));

@@ -169,19 +169,33 @@ export async function force(
     const isServed = newest !== null && newest.owner === target && newest.epoch > (fence?.epoch ?? 0);
     if (newest !== null && isServed && outcome !== "accepted") return newest;
     if (outcome !== "accepted" && reason === OUTRUN) {
-      const advice = `The primary still serves: run hotspare switchover --pool ${pool}, or stop that host and repeat this`;
-      if (nowMs() >= endMs) throw refused(`${target}: ${reason}. ${advice}`);
+      if (nowMs() >= endMs)
+        throw refused(`${target}: ${reason}. The primary still serves: ${withoutRace(pool, target)}`);
       await sleep(link.clock, AGAIN_MS);
       continue;
     }
     if (outcome !== "accepted")
       throw refused(`${target}: ${reason}${newest === null ? "" : ` (${newestText(newest)})`}`);
+    const snapshot = await link.snapshot();
     // A schema entry takes as long as it needs.
-    if (poolEntryAt(await link.snapshot(), target, pool)?.work !== undefined)
-      endMs = nowMs() + link.config.takeover.timeoutMs;
-    if (nowMs() >= endMs) throw refused(`${target} has begun to take over but does not serve yet. Run hotspare status`);
+    if (poolEntryAt(snapshot, target, pool)?.work !== undefined) endMs = nowMs() + link.config.takeover.timeoutMs;
+    if (nowMs() >= endMs) throw refused(unfinishedText(snapshot, { pool, target, fence }));
   }
 }
+
+/** A slow host is outrun only after it has accepted the order, so that the command never hears that refusal. */
+function unfinishedText(
+  snapshot: ClusterSnapshot,
+  { pool, target, fence }: Pick<ForcedTakeover, "pool" | "target" | "fence">,
+): string {
+  const primary = findServing(snapshot, pool)?.host.id;
+  if (primary === undefined || primary === target || newestFence(snapshot, pool)?.id !== fence?.id)
+    return `${target} has begun to take over but does not serve yet. Run hotspare status`;
+  return `${target} has not placed its fence in time, probably because ${primary} writes faster; the log of ${target} has the reason. Only its last attempt may still succeed. If hotspare status still shows ${primary} as the primary, ${withoutRace(pool, target)}`;
+}
+
+const withoutRace = (pool: PoolId, target: NodeId): string =>
+  `run hotspare switchover --pool ${pool} --to ${target}, or stop that host and repeat this`;
 
 const newestText = ({ owner, epoch }: FenceMessage): string => `the newest fence belongs to ${owner}, epoch ${epoch}`;
 

@@ -41,6 +41,18 @@ describe("failover", () => {
     expect(err).toContain("The primary still serves: run hotspare switchover --pool main");
   });
 
+  test.each([
+    ["still serves", false, /^(?!.*has begun).*host-a writes faster.* switchover --pool main --to host-b/],
+    ["is dead", true, /host-b has begun to take over but does not serve yet/],
+  ])("gives up on a host that accepts each order and never serves, while the primary %s", async (_, isDead, text) => {
+    nodes.serve("host-a", 1);
+    if (isDead) await nodes.kill("host-a");
+    nodes.ordered = () => ({ ...outrun, outcome: "accepted", reason: "the takeover is under way" });
+    const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() * 100 };
+    const { err } = await nodes.run(["failover", "--yes"], undefined, clock);
+    expect(err.split("\n").find((line) => line.includes("HS_PROMOTE_REFUSED"))).toMatch(text);
+  });
+
   test("orders the best standby to depose the newest fence of a dead primary, and tells the proxies to look", async () => {
     await nodes.kill("host-a");
     nodes.follow("host-b", { alarm: "HS_POOL_STUCK: it cannot go on" });
