@@ -4,7 +4,7 @@ import { isSealedByCopy } from "../../shared/formats/revisions/pool-decisions.ts
 import type { NodeId } from "../../shared/ids.ts";
 import { bareIp } from "../../shared/net/floating-ip.ts";
 import { strangersHere } from "../../shared/vault/members/member-states.ts";
-import type { ChangeEvent } from "../core/change-events.ts";
+import { followsLoss, type ChangeEvent } from "../core/change-events.ts";
 import type { SelfReport } from "../core/failover/own-observation.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 
@@ -61,11 +61,12 @@ export function proxyMetrics({ register, status, state }: ProxyMetricsSource): P
     refused: (code) => refused.inc({ code }),
     count: (note) => {
       if (note.type !== "served") return;
-      const { pool, epoch, phases } = note;
+      const { pool, epoch } = note;
       // The primary only paused.
       const isSameTerm = epochs.get(pool) === epoch;
       epochs.set(pool, epoch);
-      if (phases === null || isSameTerm || note.isHandedOver === true) return;
+      if (isSameTerm || !followsLoss(note)) return;
+      const { phases } = note;
       failovers.inc({ pool, reason: phases.cause });
       seconds.observe({ pool, phase: "detected" }, phases.detectedMs / 1000);
       seconds.observe({ pool, phase: "agreed" }, phases.agreedMs / 1000);

@@ -83,6 +83,21 @@ export type ChangeEvent =
       readonly isSameTerm?: true;
     };
 
+export type ServedEvent = Extract<ChangeEvent, { readonly type: "served" }>;
+
+/**
+ * Returns whether a host serves in the place of a primary that was lost. The first primary of a pool replaces nobody. A proxy that
+ * starts before its network is up misses a primary that has served all the time.
+ */
+export const followsLoss = (
+  event: ServedEvent,
+): event is ServedEvent & { readonly phases: NonNullable<ServedEvent["phases"]> } =>
+  event.phases !== null &&
+  event.epoch !== 1 &&
+  !event.phases.cause.startsWith("no primary") &&
+  event.isHandedOver !== true &&
+  event.isSameTerm !== true;
+
 /** Milliseconds of each phase of a failover, from the end of the previous one. */
 export interface LossPhases {
   readonly cause: string;

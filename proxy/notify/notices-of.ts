@@ -5,14 +5,12 @@ import { findings } from "../status/findings/findings.ts";
 import { asSeen, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import { stepsDuringWork, warnsOfServed } from "../status/findings/pool-findings.ts";
 import { isWork } from "../../shared/wire/work.ts";
-import type { ChangeEvent } from "../core/change-events.ts";
+import { followsLoss, type ServedEvent } from "../core/change-events.ts";
 import type { Notice } from "../core/notices/matter.ts";
 import type { ProxyStatus } from "../status/proxy-status.ts";
 import { causeText } from "../status/cause-text.ts";
 import { drillText } from "../status/drill-text.ts";
 import { spanText } from "../../shared/runtime/output/time-text.ts";
-
-type Served = Extract<ChangeEvent, { readonly type: "served" }>;
 
 /** What passes sooner repaired itself. */
 const BAD_MS = 60_000;
@@ -73,13 +71,15 @@ const AFTERWARDS: ReadonlyMap<string, string> = new Map([
  * @param before the host that served the pool until then; absent: this proxy does not know it
  * @param lastEpoch in which that host served
  */
-export function takeoverNotice(event: Served, before: string | undefined, lastEpoch = event.epoch - 1): Notice | null {
+export function takeoverNotice(
+  event: ServedEvent,
+  before: string | undefined,
+  lastEpoch = event.epoch - 1,
+): Notice | null {
+  if (!followsLoss(event)) return null;
   const { pool, host, epoch, phases } = event;
-  if (phases === null || host === before || epoch === 1 || event.isHandedOver === true) return null;
-  // A proxy that starts before its network is up misses the primary, and does not know who served before.
-  if (event.isSameTerm === true) return null;
-  // A host that stops hands its pools over, and the first takeover of all replaces nobody.
-  if (phases.cause.startsWith("not serving") || phases.cause.startsWith("no primary")) return null;
+  // A host that stops hands its pools over.
+  if (host === before || phases.cause.startsWith("not serving")) return null;
   // In an epoch between them another host had the pool, and failed before it served.
   const failed =
     epoch > lastEpoch + 1 ? "another host, which had it in between," : (before ?? "the host that served it");

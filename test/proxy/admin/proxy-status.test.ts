@@ -258,7 +258,7 @@ test("the page takes neither the start of its proxy nor a pause for the beginnin
   expect(shown([0, 50_000], [1, 39_000], [1, 2000])).toContain(">for 39 s<");
 });
 
-test("the metrics count no failover when the same primary goes on after a pause", async () => {
+test("the metrics count no failover when the same primary goes on after a pause, or a pool begins", async () => {
   const register = new Registry();
   const status = statusAt(new World().atWork());
   const own = { wallAheadMs: 0, clocks: [], quarantined: null, program: "1", configHash: "c", keys: [] };
@@ -270,4 +270,8 @@ test("the metrics count no failover when the same primary goes on after a pause"
   for (const epoch of [1, 1, 2, 2]) metrics.count({ ...served, epoch, phases });
   metrics.count({ ...served, epoch: 3, phases, isHandedOver: true });
   expect(await register.metrics()).toContain('hotspare_proxy_failover_total{pool="main",reason="missed"} 1');
+  // Neither is the first primary of a new pool, also if an earlier attempt has failed.
+  const first = { ...served, pool: parsePoolId("new"), phases: { ...phases, cause: "no primary yet" } };
+  for (const epoch of [1, 2]) metrics.count({ ...first, epoch });
+  expect(await register.metrics()).not.toContain('pool="new"');
 });
