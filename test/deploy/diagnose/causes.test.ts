@@ -467,9 +467,13 @@ test.each([
   [
     "a repair",
     "Cannot apply the schema entry b: UNIQUE constraint failed",
-    /^first correct why an entry fails in pool late/,
+    /^first correct why an entry fails in pool late.* switchover .* restart the host$/,
   ],
-  ["the trials", null, /first wait until hotspare status no longer says that their standbys try them/],
+  [
+    "the trials",
+    null,
+    /^first wait until hotspare status no longer says that standbys try .* switchover .* restart the host$/,
+  ],
 ])("the cure for an old application waits for %s in another pool with that application", (_, ofOther, cure) => {
   const { config } = facts();
   const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];

@@ -251,6 +251,9 @@ const TEXT_CHANGED = /its text was changed after it ran/;
 const RESTORE_ENTRY =
   "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end";
 
+const MOVE_THEN_UPDATE =
+  "move each pool that this host serves with hotspare switchover --pool <pool>: if an entry fails on newer rows, an old host can still serve. Only then update the application on its machine, and restart the host";
+
 /** What helps a host that cannot take over, by the reason that it gives. `shared`: if other pools have the same application. */
 const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly shared?: string }[] = [
   {
@@ -290,8 +293,7 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
   {
     unfit: ENTRY_UNKNOWN,
     mend: "update the application on its machine, and restart the host",
-    shared:
-      "update the application on its machine, and restart the host. The pools that it serves then run the new entries, so first wait until hotspare status no longer says that their standbys try them. It then names entries that fail or take long",
+    shared: `first wait until hotspare status no longer says that standbys try the new entries. It then names entries that fail or take long. Next ${MOVE_THEN_UPDATE}`,
   },
   {
     unfit: /^its certificate of/,
@@ -373,7 +375,7 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   if (known?.unfit === ENTRY_UNKNOWN && isShared && waiting !== undefined) {
     const corrected = hostForAllPools(facts);
     return corrected === undefined
-      ? `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${known.mend}`
+      ? `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${MOVE_THEN_UPDATE}`
       : `give this host the application of ${corrected}, which suits pool ${waiting.pool} too, and restart it`;
   }
   const later = known?.unfit === TEXT_CHANGED && isServed ? STILL_OLD : "";
