@@ -102,7 +102,8 @@ export class ReplicaEffects {
       options.log.info({ ...tried }, "new schema entries were tried on a copy of the state");
       this.#judgeSchema();
     };
-    this.#fitness = new SchemaFitness({ ...options, start, room, onTried });
+    const hasCaughtUp = (): boolean => options.state().completeUntilMs !== null;
+    this.#fitness = new SchemaFitness({ ...options, start, room, hasCaughtUp, onTried });
     this.#schemaWork = new SchemaWork({ id, schema, store, start, room, clock, entryTurns: options.entryTurns });
   }
 
@@ -120,7 +121,7 @@ export class ReplicaEffects {
     return this.#fitness;
   }
 
-  /** Whether `checkSchema` would repeat the trial of the new schema entries. */
+  /** Whether `checkSchema` would begin a trial of the new schema entries. */
   get isTrialDue(): boolean {
     const { committer, localState } = this.#options;
     return committer.head === null && this.#fitness.isDue(localState.store);

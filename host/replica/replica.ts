@@ -586,6 +586,9 @@ export class Replica implements PoolAccess {
     // Notifies code that waits for the end of a term. The host ceased to serve earlier, when it put its release.
     if (before.phase.type === "primary" && after.phase.type !== "primary") this.#listeners.emit("change");
     if (roleOf(before) !== roleOf(after)) this.#listeners.emit("role");
+    // The trial of new schema entries has waited for this, and a handover may wait for the trial.
+    if (before.completeUntilMs === null && this.#effects.isTrialDue)
+      this.#dispatch({ type: "fitness", unfit: this.#effects.checkSchema() });
     const was = isServing(before);
     if (was === isServing(after)) return;
     if (!was) {

@@ -27,6 +27,11 @@ export interface SchemaFitnessOptions {
   readonly room: Pick<EntryRoom, "lack" | "watch" | "hold" | "stop">;
   /** Default: the host has no other pool. */
   readonly trials?: Turns;
+  /**
+   * Whether the state has reached the end of the journal since the start or a restore. A trial waits for that, because older
+   * rows may pass or fail where the present ones would not. Default: it has.
+   */
+  readonly hasCaughtUp?: () => boolean;
   readonly clock: Clock;
   /** Called when a trial has ended: `judge` may return something else. */
   readonly onTried: (tried: Tried) => void;
@@ -125,9 +130,14 @@ export class SchemaFitness {
     return this.#judgeEntries(store) ?? this.#options.room.lack?.message ?? null;
   }
 
-  /** Returns whether `judge` would repeat the trial. Ask from time to time: the last commit may have come during the pause. */
+  /** Returns whether `judge` would begin a trial. Ask from time to time: the last commit may have come during the pause. */
   isDue(store: Store): boolean {
-    return this.#options.clock.monotonicMs() >= this.#nextTrialMs && lsnOf(store) !== this.#suitedLsn;
+    const isTime = this.#options.clock.monotonicMs() >= this.#nextTrialMs;
+    return isTime && lsnOf(store) !== this.#suitedLsn && this.#hasCaughtUp;
+  }
+
+  get #hasCaughtUp(): boolean {
+    return this.#options.hasCaughtUp?.() ?? true;
   }
 
   #judgeEntries(store: Store): string | null {
@@ -149,7 +159,8 @@ export class SchemaFitness {
         .join(", ")
         .slice(0, MAX_TEXT / 2);
       if (!isKnown) this.#untried = `${STILL_TRIES} ${ids} on a copy of its state`;
-      this.#tryInTurn(store, start, ids);
+      if (this.#hasCaughtUp) this.#tryInTurn(store, start, ids);
+      else this.#nextTrialMs = this.#options.clock.monotonicMs();
       return isKnown ? known.reason : this.#remember(store, null);
     } catch (error) {
       return this.#remember(store, this.reasonOf(error));

@@ -78,6 +78,27 @@ test("a standby is ready only after the first trial of its schema entries, and r
   expect([fitness.judge(store), fitness.untried]).toEqual([null, null]);
 });
 
+test("a standby that has just started tries its entries only when it has caught up with the journal", async () => {
+  let isAtHead = false;
+  const options = { id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined };
+  const fitness = new SchemaFitness({ ...options, hasCaughtUp: () => isAtHead });
+  fitness.judge(store);
+  await clock.pass(120_000);
+  fitness.judge(store);
+  expect([fitness.isDue(store), asked.length, fitness.untried]).toEqual([
+    false,
+    0,
+    expect.stringContaining("still tries"),
+  ]);
+  isAtHead = true;
+  expect(fitness.isDue(store)).toBe(true);
+  fitness.judge(store);
+  expect([asked.length, fitness.untried]).toEqual([1, expect.stringContaining("still tries")]);
+  asked[0]?.resolve(DONE);
+  await settled();
+  expect([fitness.judge(store), fitness.untried, asked.length]).toEqual([null, null, 1]);
+});
+
 test("a standby says for how long its first trial has run", async () => {
   const fitness = new SchemaFitness({ id: POOL, schema: SCHEMA, start, room, clock, onTried: () => undefined });
   fitness.judge(store);

@@ -1,4 +1,5 @@
 /** Schema entries that take long, in a process of their own: the host goes on with everything else. */
+import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { PoolTurns } from "../../../shared/runtime/queues/pool-turns.ts";
 import type { Replica } from "../../../host/replica/replica.ts";
@@ -111,6 +112,28 @@ test("a schema entry that fails only with the existing rows makes a standby unfi
   expect(a.serving).toBe(true);
   await a.write(add("x"));
   await until(() => b.lsn === a.lsn);
+});
+
+test("a standby that starts again tries its new entries on the rows that were written while it was away", async () => {
+  const a = await started("host-a", [], true);
+  await until(() => a.serving);
+  await a.write(add("x"));
+  const old = await started("host-b", []);
+  await until(() => old.lsn === a.lsn);
+  await old.stop();
+  await a.write(add("y"));
+  const rowsAtTrial: unknown[] = [];
+  const b = await cluster.start("host-b", {
+    schema: [...SCHEMA, { id: "single", sql: "create unique index single on entry (n)" }],
+    startSchemaProcess: (options) => {
+      const db = new DatabaseSync(options.file, { readOnly: true });
+      rowsAtTrial.push(db.prepare("select count(*) as n from entry").get()?.["n"]);
+      db.close();
+      return startSchemaProcess(options);
+    },
+  });
+  await until(() => report(b).untried === undefined);
+  expect([rowsAtTrial, report(b).unfit]).toEqual([[2], expect.stringContaining("UNIQUE constraint failed")]);
 });
 
 test("a standby repeats its trial after the pause also if the pool has been idle since its rows changed", async () => {
