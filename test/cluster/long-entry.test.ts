@@ -16,6 +16,7 @@ const APP = join(import.meta.dirname, "versioned-app.ts");
 const LIMITS = "takeover: { timeout: 1s }\nhealth: { hang: 2s }\npark: { wait: 5m }";
 const PATIENCE = { everyMs: 50 };
 const ONE = `pools:\n  - { id: main, app: "${APP}", routes: [{ path: / }] }`;
+const TWO = `${ONE}\n  - { id: other, app: "${APP}", routes: [{ path: /other }] }`;
 
 let nodes: Nodes;
 /** The application version that each host uses from its next start on. */
@@ -55,7 +56,7 @@ async function replaceStandbys(first: string, version: string): Promise<void> {
 
 test.each([
   ["on the main thread", ONE],
-  ["in a thread of its own", `${ONE}\n  - { id: other, app: "${APP}", routes: [{ path: /other }] }`],
+  ["in a thread of its own", TWO],
 ])("the host that runs a long entry %s keeps the pool, and status says what it does", async (_, pools) => {
   const { writers, first } = await begin(pools);
   await replaceStandbys(first, "slow");
@@ -169,9 +170,12 @@ test("the doctor's cure for an entry without a trial keeps the pool served if th
   expect(writers.failures).toEqual([]);
 });
 
+const tried = (pool: string): Promise<void> =>
+  until(async () => (await nodes.output("switchover", "--pool", pool, "--dry-run", "--json")) !== "", PATIENCE);
+
 /** Its name is as long as that of the first space, which the entry forbids. */
 async function addLateSpace(): Promise<void> {
-  await until(async () => (await nodes.output("switchover", "--dry-run", "--json")) !== "", PATIENCE);
+  await tried("main");
   const headers = { "content-type": "application/json" };
   await fetch(`${nodes.url()}/spaces/late`, { method: "PUT", body: "{}", headers });
 }
@@ -193,6 +197,21 @@ test("node offline names the way back if the entry fails at the next hosts with 
   await addLateSpace();
   await expect(nodes.command("node", "offline", first)).rejects.toThrow(/UNIQUE constraint failed.*Do not stop/);
   await nodes.command("node", "online", first, "--no-wait");
+  await written(writers);
+  await writers.stop();
+  expect(writers.failures).toEqual([]);
+});
+
+test("the doctor's cure for the last old host keeps a pool served whose entry fails with rows that came after its trial", async () => {
+  const { writers, first } = await begin(TWO);
+  await replaceStandbys(first, "one space");
+  await tried("other");
+  await nodes.command("switchover", "--pool", "other");
+  await addLateSpace();
+  const CURE = /Next move each pool that this host serves with hotspare (switchover [^:]+):/;
+  let cure = "";
+  await until(async () => (cure = CURE.exec(await nodes.output("doctor"))?.[1] ?? "") !== "", PATIENCE);
+  await expect(nodes.command(...cure.replace("<pool>", "main").split(" "))).rejects.toThrow(/UNIQUE constraint failed/);
   await written(writers);
   await writers.stop();
   expect(writers.failures).toEqual([]);

@@ -252,7 +252,7 @@ const RESTORE_ENTRY =
   "give that entry the text and the place with which it ran, and restart only the hosts that are named here. Put the change into a new entry at the end";
 
 const MOVE_THEN_UPDATE =
-  "move each pool that this host serves with hotspare switchover --pool <pool>: if an entry fails on newer rows, an old host can still serve. Only then update the application on its machine, and restart the host";
+  "move each pool that this host serves with hotspare switchover --pool <pool>: if an entry fails on newer rows, an old host can still serve. Only when all have moved, update the application on its machine, and restart the host";
 
 /** What helps a host that cannot take over, by the reason that it gives. `shared`: if other pools have the same application. */
 const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly shared?: string }[] = [
