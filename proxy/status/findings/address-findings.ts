@@ -138,7 +138,7 @@ function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Findin
             "Clients get through only if one of the silent proxies has it.",
           ]
         : [`No proxy has the address ${address.ip}.`, "Clients do not reach the cluster there."];
-  // A refusal has come through the network.
+  // The other proxies answer with a refusal, so the network works.
   const isRefused = mayBeCutOff({ proxies }) && proxies.some(isRefusing);
   const steps = isRefused ? [COMPARE_MACHINES] : causes.flatMap((cause) => cause.steps);
   const finding = bad(headline, `${harm} ${causes[0]?.detail ?? ""}`, ...steps);
