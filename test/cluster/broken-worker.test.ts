@@ -7,6 +7,7 @@ import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
 
 const APP = join(import.meta.dirname, "..", "host", "app", "jobs", "job-app.ts");
+const NO_TABLES = join(import.meta.dirname, "..", "host", "app", "workers", "price-app.ts");
 
 test("status and doctor name the file and its error, and give no other advice", async () => {
   const folder = mkdtempSync(join(tmpdir(), "hotspare-worker-"));
@@ -30,19 +31,28 @@ test("status and doctor name the file and its error, and give no other advice", 
   }
 });
 
+const RUNS_JOBS = `import { runJobs } from "${join(import.meta.dirname, "../../host/app/jobs/run-jobs.ts")}";
+export default runJobs({ mail: { run() {} } });`;
+
 test.for([
   ["without an export", "export const jobs = {};\n", /Error: \S+jobs.mjs has no default export/],
   ["with a syntax error", "\nexport default (;\n", /SyntaxError: .*jobs.mjs:2/],
   ["that is missing", null, /Error: the worker \S+jobs.mjs does not exist/],
+  [
+    "that lacks their tables",
+    RUNS_JOBS,
+    /Error: the worker \S+jobs.mjs runs jobs, but .* Add jobTables to its schema/,
+    NO_TABLES,
+  ],
 ] as const)(
   "the log begins with the sentence about a file of jobs %s, not with a line of Hotspare",
-  async ([, text, sentence]) => {
+  async ([, text, sentence, app = APP]) => {
     const folder = mkdtempSync(join(tmpdir(), "hotspare-worker-"));
     const module = join(folder, "jobs.mjs");
     if (text !== null) writeFileSync(module, text);
     const nodes = await Nodes.make({
       hosts: 1,
-      extra: `pools: [{ id: main, app: ${APP}, workers: { module: ${module} } }]`,
+      extra: `pools: [{ id: main, app: ${app}, workers: { module: ${module} } }]`,
     });
     try {
       nodes.startAll();

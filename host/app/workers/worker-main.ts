@@ -11,7 +11,8 @@ import { nearestPlace, placeInApplication, withLongStacks } from "../../../share
 import { SMALL_THREAD_HEAP } from "../../../shared/runtime/threads/thread-heap.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
-import type { AppWorker } from "../app-worker.ts";
+import type { AppWorker, AppWorkerOptions } from "../app-worker.ts";
+import { NO_JOB_TABLES } from "../jobs/tables/job-tables.ts";
 import { importModule } from "../modules/import-module.ts";
 import { onDroppedJob } from "../calls/dropped-jobs.ts";
 import { placeOfProperty } from "../calls/source/source-text.ts";
@@ -71,15 +72,15 @@ async function run({
   lastEnd,
 }: AppWorkerConfig): Promise<void> {
   const left = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
-  const options = { workerData: { silenceMs, left }, resourceLimits: SMALL_THREAD_HEAP };
-  const watchdog = new Worker(threadUrl("./parent-watchdog-thread", import.meta.url), options);
+  const thread = { workerData: { silenceMs, left }, resourceLimits: SMALL_THREAD_HEAP };
+  const watchdog = new Worker(threadUrl("./parent-watchdog-thread", import.meta.url), thread);
   watchdog.on("message", () => Atomics.store(left, UNANSWERED, 0));
   watchdog.unref();
   const client = new WorkerClient(pool, send, sendNotice);
   process.on("message", (message: Exclude<ToAppWorker, { type: "start" }>) => client.hear(message));
   const stopped = new Promise((resolve) => client.signal.addEventListener("abort", resolve));
   const worker = await load(module).catch(endPlainly);
-  await worker({
+  const options: AppWorkerOptions = {
     pool: client,
     reach: (lsn) => client.reach(lsn),
     changes: client.changes,
@@ -95,7 +96,15 @@ async function run({
       if (Atomics.exchange(left, LEFT, ms === null ? 0 : Math.ceil(ms / LOOK_MS) + 1) === 0)
         watchdog.postMessage("look");
     },
-  });
+  };
+  try {
+    await worker(options);
+  } catch (error) {
+    if (!reasonOf(error).endsWith(NO_JOB_TABLES)) throw error;
+    // No line of code is to blame, so a stack would only hide the advice.
+    console.error(`Error: the worker ${module} runs jobs, but ${NO_JOB_TABLES}`);
+    process.exit(1);
+  }
   // Other workers may leave the jobs to the first one.
   if (number === 1 && !client.signal.aborted && hasUnstartedJobs()) sendNotice({ type: "idle", module });
   await stopped;
