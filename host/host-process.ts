@@ -20,12 +20,12 @@ import { KeyRing } from "../shared/signature/key-ring.ts";
 import { watchNetworks } from "../shared/tls/tls-watch.ts";
 import { systemClock } from "../shared/system-clock.ts";
 import type { LoadedApp } from "./app/app.ts";
-import { startHost } from "./host.ts";
+import { startHost, type HostOptions } from "./host.ts";
 import type { RunningHost } from "./running-host.ts";
 import { openHostNetworks } from "./platform/system-networks.ts";
 import { systemPlatform } from "./platform/system-platform.ts";
 
-export interface HostProcessOptions {
+export interface HostProcessOptions extends Pick<HostOptions, "onWait"> {
   readonly config: Config;
   readonly id: NodeId;
   readonly log: Awaited<ReturnType<typeof processLog>>;
@@ -42,7 +42,7 @@ export interface HostProcess {
 }
 
 /** @throws {HotspareError} what `startHost` throws; HS_SECRET_UNREADABLE, HS_TLS_UNUSABLE */
-export async function startHostProcess({ config, id, log, app }: HostProcessOptions): Promise<HostProcess> {
+export async function startHostProcess({ config, id, log, app, onWait }: HostProcessOptions): Promise<HostProcess> {
   const env = process.env;
   const clock = systemClock;
   const secret = new KeyRing(await waitForFiles(() => readSecret(config.secret, env), { clock, log }), clock);
@@ -69,6 +69,7 @@ export async function startHostProcess({ config, id, log, app }: HostProcessOpti
     die: dieWith(log, config.hosts.find((host) => host.id === id)?.data ?? ""),
     platform: systemPlatform(networks),
     waitsForVault: true,
+    onWait,
     place: placeOf(config, id),
     ...(app && { app }),
   }).catch(async (error: unknown) => {

@@ -69,6 +69,8 @@ export interface HostOptions {
   readonly app?: LoadedApp;
   /** A vault that is not there yet is waited for; else the start fails. */
   readonly waitsForVault?: boolean;
+  /** Called whenever the host begins to wait for its vault, or waits for another reason. */
+  readonly onWait?: ((reason: string) => void) | undefined;
   /** Where it runs, for people. With it, a host refuses to start while another one with its id lives. */
   readonly place?: string;
 }
@@ -136,10 +138,11 @@ class HostStart {
     platform.checkData(this.#own.data, this.#vaultPlace, servers);
     // The control thread starts slowly, so it begins first. Until a pool is open, the host is no candidate for it.
     const starting = this.#startControl();
+    const onWait = (reason: string): void => this.#waits(starting, reason);
     // Opens the vault before creating anything, so that a missing vault leaves no local traces.
-    const vault = await this.#openVault(starting);
+    const vault = await this.#openVault(onWait);
     this.#closers.push(platform.lockData(this.#own.data));
-    await this.#requireSole(vault, starting);
+    await this.#requireSole(vault, onWait);
     const capabilities = vaultCapabilitiesOf(await vault.fileSystem());
     const client = this.#connect();
     const { main, scheduler } = this.#openExecutors(vault, capabilities, client);
@@ -187,20 +190,18 @@ class HostStart {
     return this.#configStatus.config;
   }
 
-  async #openVault(starting: Promise<Control>): Promise<HostVault> {
+  async #openVault(onWait: (reason: string) => void): Promise<HostVault> {
     const { config, clock, random, die, platform, waitsForVault: waits = false } = this.#options;
     const directory = this.#vaultPlace;
     const open = (): HostVault => platform.openVault({ directory, clock, onFailure: die });
-    const onWait = (reason: string): void => this.#waits(starting, reason);
     const vault = await awaitVault({ config, directory, open, waits, onWait, clock, random });
     this.#closers.push(() => vault.close());
     return vault;
   }
 
-  async #requireSole(vault: HostVault, starting: Promise<Control>): Promise<void> {
+  async #requireSole(vault: HostVault, onWait: (reason: string) => void): Promise<void> {
     const { config, clock, place } = this.#options;
     const { id: host, data } = this.#own;
-    const onWait = (reason: string): void => this.#waits(starting, reason);
     if (place === undefined) return;
     const directory = this.#vaultPlace;
     this.#home = await requireOwnVault({ vault, directory, config, self: this.#own });
@@ -208,16 +209,17 @@ class HostStart {
   }
 
   #waits(starting: Promise<Control>, reason: string): void {
-    const { clock, log } = this.#options;
+    const { clock, log, onWait } = this.#options;
     void starting.then(
       (control) => control.probe({ ok: false, ageMs: clock.monotonicMs() - this.#startedMs, latencyMs: 0, reason }),
       () => undefined,
     );
     // Each attempt names another temporary file.
     const cause = reason.replaceAll(/[0-9a-f]{16,}/g, "");
-    if (cause !== this.#missing)
-      log.warn({ vault: placeLabel(this.#vaultPlace), reason }, "the host waits for its vault");
+    if (cause === this.#missing) return;
     this.#missing = cause;
+    log.warn({ vault: placeLabel(this.#vaultPlace), reason }, "the host waits for its vault");
+    onWait?.(reason);
   }
 
   #others(): readonly NodeId[] {

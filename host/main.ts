@@ -22,10 +22,11 @@ import { startHostProcess } from "./host-process.ts";
 export async function runHost(config: Config, id: NodeId): Promise<void> {
   const log = await processLog(id);
   guardPrints(log);
-  const { host, stop, reload } = await startHostProcess({ config, id, log });
-  growV8YoungGeneration();
   const status = (): string => host.reports().map(roleText).join(", ");
   const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
+  const onWait = (reason: string): void => manager.waiting(`waits for its vault: ${reason}`);
+  const { host, stop, reload } = await startHostProcess({ config, id, log, onWait });
+  growV8YoungGeneration();
   const stopSignal = nextStopSignal();
   host.announce();
   manager.ready();

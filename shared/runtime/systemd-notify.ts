@@ -29,6 +29,9 @@ const MICROS_PER_MS = 1000;
 /** Time limit of each message, because a stopping node still has to hand over its pools. */
 const TIMEOUT_MS = 5000;
 
+/** A line break would begin another message. */
+const statusLine = (text: string): string => `STATUS=${text.replaceAll(/\s+/g, " ")}`;
+
 export class SystemdNotifier {
   readonly #options: SystemdNotifierOptions;
   #timer: Cancel = () => undefined;
@@ -40,6 +43,11 @@ export class SystemdNotifier {
 
   constructor(options: SystemdNotifierOptions) {
     this.#options = options;
+  }
+
+  /** Says why the node is not ready yet: `systemctl start` waits without a word, so people look at the status. */
+  waiting(reason: string): void {
+    if (this.#isEnabled) this.#send(statusLine(reason));
   }
 
   /** Reports that the node serves or follows. From now on it feeds the watchdog while this thread's timers run. */
@@ -85,8 +93,7 @@ export class SystemdNotifier {
   }
 
   get #status(): string {
-    if (this.#isStopping) return "STATUS=stopping";
-    return `STATUS=${this.#options.status().replaceAll(/\s+/g, " ")}`;
+    return statusLine(this.#isStopping ? "stopping" : this.#options.status());
   }
 
   /** `null`: there is no watchdog for this process. */

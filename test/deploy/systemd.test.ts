@@ -1,7 +1,7 @@
 /** Nodes under systemd: their messages to a real datagram socket, and systemd's check of the units. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -53,6 +53,20 @@ describe.skipIf(!has("systemd-notify") || !has("python3"))("a node under systemd
       expect(nodes.log(id)).not.toContain("cannot notify systemd");
     },
   );
+
+  it("a host that is started before its vault is there says what it waits for", async () => {
+    const { socket, heard } = await listen();
+    const environment = () => ({ NOTIFY_SOCKET: socket });
+    const nodes = await Nodes.make({ hosts: 1, placement: { ...ON_LOOPBACK, environment } });
+    onTestFinished(() => nodes.end());
+    const [vault, away] = [join(nodes.folder, "vault"), join(nodes.folder, "away")];
+    renameSync(vault, away);
+    nodes.start("host-a");
+    await until(() => heard.length > 1);
+    expect(heard[1]).toMatch(/^STATUS=waits for its vault: .*vault/);
+    renameSync(away, vault);
+    await until(() => heard.some((line) => line.startsWith("READY=1 | STATUS=main: ")));
+  });
 
   it("a host names its role in each pool, also if they run in threads", async () => {
     const { socket, heard } = await listen();
