@@ -12,6 +12,7 @@ const LAYERS: readonly string[] = [
   "deploy/cli/config",
   "deploy/cli/diagnose",
   "deploy/cli/diagnose/findings",
+  "deploy/cli/diagnose/findings/evidence",
   "deploy/cli/import-export/undo",
   "deploy/cli/import-export",
   "deploy/cli/import-export/source",

@@ -9,7 +9,7 @@ import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
 import { silentHostsFirst } from "../cluster/copies/restart-advice.ts";
-import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/odd-copy.ts";
+import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/evidence/odd-copy.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
 import { safeText } from "../terminal/safe-text.ts";
 

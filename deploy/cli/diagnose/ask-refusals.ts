@@ -9,8 +9,8 @@ import { askJson } from "../cluster/ask-json.ts";
 import { openCommandClient } from "../cluster/command-client.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import type { Refusal } from "./findings/facts.ts";
-import { refusalCause } from "./findings/refusal-cause.ts";
+import type { Refusal } from "./findings/evidence/facts.ts";
+import { refusalCause } from "./findings/evidence/refusal-cause.ts";
 
 const TIMEOUT_MS = 2000;
 const Probe = Type.Object({ host: Type.String() });

@@ -27,7 +27,7 @@ import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-thi
 import { askCopies } from "../cluster/copies/ask-copies.ts";
 import { askRefusals, type Refusals } from "./ask-refusals.ts";
 import type { Difference } from "../cluster/copies/config-differences.ts";
-import type { DoctorFacts, HostFacts, KeyFacts, ProxyFacts, SecretFacts, TlsFacts } from "./findings/facts.ts";
+import type { DoctorFacts, HostFacts, KeyFacts, ProxyFacts, SecretFacts, TlsFacts } from "./findings/evidence/facts.ts";
 import { readOutgoingPorts } from "./outgoing-ports.ts";
 import { readMachine } from "./own-processes.ts";
 import { missingModules } from "../init/chosen-app.ts";

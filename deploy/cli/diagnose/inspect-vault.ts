@@ -17,7 +17,7 @@ import { fenceHistory } from "../vault-reader/fence-history.ts";
 import { nextStatusFile } from "../vault-reader/next-status-file.ts";
 import { vaultPlace, withVault, type OpenVault } from "../vault-reader/open-vault.ts";
 import { listPoolFiles } from "../vault-reader/pool-files.ts";
-import type { StatusFileFacts, PoolFileFacts, VaultFacts } from "./findings/facts.ts";
+import type { StatusFileFacts, PoolFileFacts, VaultFacts } from "./findings/evidence/facts.ts";
 
 interface VaultObservers {
   readonly own: ReadonlySet<string>;

@@ -5,7 +5,7 @@ import type { Config, SecretSource } from "../../../shared/config/settings/confi
 import { isDenied, reasonOf } from "../../../shared/errors.ts";
 import { readWebhookKeys } from "../../../host/hooks/call-hook.ts";
 import { PROGRAM_FOLDERS } from "../takeover/address-program.ts";
-import type { MissingHook } from "./findings/facts.ts";
+import type { MissingHook } from "./findings/evidence/facts.ts";
 
 const EXECUTABLE = 0o111;
 const READ_BY_OTHERS = 0o044;

@@ -1,6 +1,6 @@
 /** Which ports this machine gives to outgoing connections, as Linux says it. */
 import { readFileSync } from "node:fs";
-import type { OutgoingPorts } from "./findings/facts.ts";
+import type { OutgoingPorts } from "./findings/evidence/facts.ts";
 
 const FOLDER = "/proc/sys/net/ipv4";
 

@@ -2,7 +2,7 @@
 import { availableParallelism, loadavg } from "node:os";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { onlyProcessWith, ownersOf, readListeners, stateOf } from "../cluster/machine/listening-processes.ts";
-import type { MachineFacts, ProcessFacts } from "./findings/facts.ts";
+import type { MachineFacts, ProcessFacts } from "./findings/evidence/facts.ts";
 
 /** Never throws. @param silent the nodes whose process matters; to find one takes a look at all processes. */
 export function readMachine(

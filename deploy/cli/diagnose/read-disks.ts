@@ -4,7 +4,7 @@ import type { Clock } from "../../../shared/clock.ts";
 import type { Config, VaultMember } from "../../../shared/config/settings/config.ts";
 import { accessProblem, userOf, type User } from "../../../shared/vault/access-problem.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
-import type { DiskFacts, MachineFacts } from "./findings/facts.ts";
+import type { DiskFacts, MachineFacts } from "./findings/evidence/facts.ts";
 
 const PATIENCE_MS = 2000;
 

@@ -15,7 +15,7 @@ import { formatBytes } from "../terminal/format-bytes.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { fullDisks } from "./findings/disk-findings.ts";
-import type { DiskFacts } from "./findings/facts.ts";
+import type { DiskFacts } from "./findings/evidence/facts.ts";
 import { lostPools } from "./lost-pools.ts";
 import { readMachine } from "./own-processes.ts";
 import { readDisks } from "./read-disks.ts";

@@ -1,7 +1,7 @@
 /** A floating address on an interface of another network is found by the doctor. */
 import { expect, it } from "vitest";
 import { addressFindings } from "../../../deploy/cli/diagnose/findings/address-findings.ts";
-import { betterInterfaces, ownAddresses } from "../../../deploy/cli/diagnose/findings/address-network.ts";
+import { betterInterfaces, ownAddresses } from "../../../deploy/cli/diagnose/findings/evidence/address-network.ts";
 import { facts } from "./example-facts.ts";
 
 const OWN = [

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { Replicas, thrownBy } from "../../host/store/replicas.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
-import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
+import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";

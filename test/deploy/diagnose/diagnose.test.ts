@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
-import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
+import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import type { ExplainedFinding as Finding } from "../../../deploy/cli/diagnose/findings/explained-findings.ts";
 import { missingFirstVault } from "../../../shared/vault/vault-identity.ts";
 import { parsePoolId, parseVaultId, type NodeId } from "../../../shared/ids.ts";

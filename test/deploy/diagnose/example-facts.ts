@@ -1,5 +1,5 @@
 /** The facts of a healthy cluster on two machines; each test breaks one of them. */
-import type { DoctorFacts, HostFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
+import type { DoctorFacts, HostFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";

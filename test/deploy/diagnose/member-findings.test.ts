@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
-import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
+import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import { memberFindings, vaultCure, vaultFindings } from "../../../deploy/cli/diagnose/findings/vault-findings.ts";
 import { statusText } from "../../../deploy/cli/diagnose/status-text.ts";
 import { facts, report, withStandby } from "./example-facts.ts";

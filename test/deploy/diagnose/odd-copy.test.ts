@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Difference } from "../../../deploy/cli/cluster/copies/config-differences.ts";
-import { oddCopy, type RunningCopy } from "../../../deploy/cli/diagnose/findings/odd-copy.ts";
+import { oddCopy, type RunningCopy } from "../../../deploy/cli/diagnose/findings/evidence/odd-copy.ts";
 
 const HERE = { file: "hotspare.yaml", hash: "here" };
 const lacks = (pool: string): Difference => ({ key: `pools[${pool}]`, runs: "there", file: "not there" });

@@ -1,7 +1,7 @@
 /** What the doctor says of a node that needs a restart for a change of the file. */
 import { expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
-import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
+import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import { facts, report, withStandby } from "./example-facts.ts";
 
 const { status, proxies } = facts();

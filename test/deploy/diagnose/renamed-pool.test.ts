@@ -1,7 +1,7 @@
 /** What the doctor says of a pool whose id was changed, or whose line was deleted. */
 import { expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
-import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/facts.ts";
+import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import { unconfiguredAdvice } from "../../../deploy/cli/vault-reader/unconfigured-text.ts";
 import type { UnconfiguredPool } from "../../../host/vault/unconfigured-pools.ts";
 import { parsePoolId } from "../../../shared/ids.ts";

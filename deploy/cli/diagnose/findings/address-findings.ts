@@ -1,9 +1,9 @@
 /** Checks whether this machine could have each floating address and hand it over, besides what the view shows. */
 import { floatingAddresses } from "../../../../shared/config/floating-addresses.ts";
 import { bareIp } from "../../../../shared/net/floating-ip.ts";
-import { betterInterfaces, isMissing, ownAddresses, type OwnAddress } from "./address-network.ts";
+import { betterInterfaces, isMissing, ownAddresses, type OwnAddress } from "./evidence/address-network.ts";
 import { hasNft } from "../../takeover/address-program.ts";
-import type { DoctorFacts } from "./facts.ts";
+import type { DoctorFacts } from "./evidence/facts.ts";
 import { ok, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import { viewLines } from "./view-lines.ts";
 

@@ -3,7 +3,7 @@
  * machines are lost. Pure.
  */
 import { backupText } from "../../../../proxy/status/backup-status.ts";
-import type { DoctorFacts, KeyFacts } from "./facts.ts";
+import type { DoctorFacts, KeyFacts } from "./evidence/facts.ts";
 import { ok, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 const SUBJECT = "backup";

@@ -1,7 +1,7 @@
 /** Checks the certificates of this machine, and whether the nodes and this machine accept those of each other. Pure. */
 import { hasExpired } from "../../../../shared/wire/eligibility.ts";
 import { authorityCure } from "../../../../shared/tls/tls-concerns.ts";
-import { respondingHosts, type DoctorFacts, type TlsFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts, type TlsFacts } from "./evidence/facts.ts";
 import {
   orOk,
   trouble,
@@ -10,7 +10,7 @@ import {
   setClockOf,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
-import { hasBrokenCertificate, ONLY_ONE_HAS_TLS, refusingBy, type RefusingNode } from "./trust.ts";
+import { hasBrokenCertificate, ONLY_ONE_HAS_TLS, refusingBy, type RefusingNode } from "./evidence/trust.ts";
 import { viewLines, machineOf } from "./view-lines.ts";
 import { commandLine } from "../../terminal/command-line.ts";
 

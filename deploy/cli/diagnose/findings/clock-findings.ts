@@ -1,7 +1,7 @@
 /** Checks whether clocks agree. No safety rule reads a clock, but signatures and people need them. Pure. */
 import { TIME_WINDOW_MS } from "../../../../shared/wire/transport/message-server.ts";
 import { spanText } from "../../../../shared/runtime/output/time-text.ts";
-import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
+import { reportedPools, respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import {
   passingError,
   orOk,
@@ -11,7 +11,7 @@ import {
   setClockOf,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
-import { refusingBy } from "./trust.ts";
+import { refusingBy } from "./evidence/trust.ts";
 import { viewLines } from "./view-lines.ts";
 
 const SUBJECT = "clocks";

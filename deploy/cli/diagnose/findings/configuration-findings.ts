@@ -7,7 +7,7 @@ import { vaultWaitOf } from "../../../../shared/wire/eligibility.ts";
 import { lacksNewKeys } from "../../../../shared/wire/release-name.ts";
 import { hasOtherPools } from "../../cluster/cluster-status.ts";
 import { silentHostsFirst } from "../../cluster/copies/restart-advice.ts";
-import { respondingHosts, type DoctorFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import {
   ok,
   trouble,
@@ -15,9 +15,9 @@ import {
   lastingError,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
-import { oddCopy, writesOf } from "./odd-copy.ts";
-import { ONLY_ONE_HAS_TLS, refusingBy } from "./trust.ts";
-import { isStartedBeforeCopy } from "./vault-move.ts";
+import { oddCopy, writesOf } from "./evidence/odd-copy.ts";
+import { ONLY_ONE_HAS_TLS, refusingBy } from "./evidence/trust.ts";
+import { isStartedBeforeCopy } from "./evidence/vault-move.ts";
 import { doctorView, viewLines } from "./view-lines.ts";
 import type { JudgedView } from "../../../../proxy/status/findings/judged-view.ts";
 

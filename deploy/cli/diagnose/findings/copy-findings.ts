@@ -1,5 +1,5 @@
 /** Finds hosts that serve pools although they have lost their own copy of the state. Pure. */
-import { respondingHosts, type DoctorFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import { passingError, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 const SUBJECT = "data folders";

@@ -2,7 +2,7 @@
 import { formatBytes } from "../../terminal/format-bytes.ts";
 import { CURE } from "../../../../shared/vault/access-problem.ts";
 import { INSTALLED } from "../../terminal/command.ts";
-import type { DiskFacts, DoctorFacts, HostFacts } from "./facts.ts";
+import type { DiskFacts, DoctorFacts, HostFacts } from "./evidence/facts.ts";
 import { isLate } from "../../../../shared/vault/members/member-states.ts";
 import { passingError, trouble, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 

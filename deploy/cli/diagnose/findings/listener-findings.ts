@@ -1,9 +1,9 @@
 /** Checks whether the right node answers at each configured address. Pure. */
 import { LATE } from "../../../../shared/wire/transport/send-failure.ts";
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
-import type { DoctorFacts, HostFacts, MachineFacts, ProxyFacts, Refusal } from "./facts.ts";
+import type { DoctorFacts, HostFacts, MachineFacts, ProxyFacts, Refusal } from "./evidence/facts.ts";
 import { INSTALLED } from "../../terminal/command.ts";
-import { refusingBy } from "./trust.ts";
+import { refusingBy } from "./evidence/trust.ts";
 import {
   passingError,
   ok,

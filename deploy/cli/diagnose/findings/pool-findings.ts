@@ -13,7 +13,7 @@ import {
 } from "../../../../shared/wire/program-report.ts";
 import type { PoolReport } from "../../../../shared/wire/reports.ts";
 import { formatTime } from "../../../../shared/runtime/output/time-text.ts";
-import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
+import { reportedPools, respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import {
   lastingError,
   ok,

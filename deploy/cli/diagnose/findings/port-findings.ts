@@ -1,5 +1,5 @@
 /** Whether an outgoing connection may hold the port of a node of this machine just when that node starts. Pure. */
-import type { DoctorFacts } from "./facts.ts";
+import type { DoctorFacts } from "./evidence/facts.ts";
 import { warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 
 const SUBJECT = "listeners";

@@ -1,5 +1,5 @@
 /** Checks the cluster's secret, in this machine's file and in the nodes. Pure. */
-import { respondingHosts, type DoctorFacts, type SecretFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts, type SecretFacts } from "./evidence/facts.ts";
 import {
   ok,
   trouble,
@@ -8,7 +8,7 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { commandLine } from "../../terminal/command-line.ts";
-import { refusingBy, secretHolder } from "./trust.ts";
+import { refusingBy, secretHolder } from "./evidence/trust.ts";
 
 const SUBJECT = "secret";
 

@@ -15,7 +15,7 @@ import {
   unconfiguredAdvice,
   unconfiguredText,
 } from "../../vault-reader/unconfigured-text.ts";
-import { respondingHosts, type DoctorFacts, type PoolFileFacts, type VaultFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts, type PoolFileFacts, type VaultFacts } from "./evidence/facts.ts";
 import {
   passingError,
   ok,
@@ -26,7 +26,7 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { MEMBERS_WITHOUT_VAULT } from "../../../../shared/vault/vault-identity.ts";
-import { poolsOf } from "./odd-copy.ts";
+import { poolsOf } from "./evidence/odd-copy.ts";
 import { viewLines } from "./view-lines.ts";
 
 type Seen = Extract<VaultFacts, { seen: true }>;

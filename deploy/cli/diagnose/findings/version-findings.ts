@@ -1,5 +1,5 @@
 /** Checks whether all nodes run the same versions of Hotspare and Node.js. Pure. */
-import { respondingHosts, type DoctorFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import { orOk, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import { viewLines } from "./view-lines.ts";
 

@@ -11,7 +11,7 @@ import { maintenanceAt, poolDecisions } from "../../../../shared/formats/revisio
 import { exportEntry, isSealedByCopy } from "../../../../shared/formats/revisions/pool-decisions.ts";
 import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
 import type { CertificateConcern } from "../../../../shared/wire/message-fields.ts";
-import { reportedPools, type DoctorFacts } from "./facts.ts";
+import { reportedPools, type DoctorFacts } from "./evidence/facts.ts";
 
 /** Checks of the doctor put the lines with these subjects among their own. */
 const PLACED = [

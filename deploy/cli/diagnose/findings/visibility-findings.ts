@@ -1,7 +1,7 @@
 /** Checks whether all hosts use the same vault, and how soon this machine sees the writes of each. Pure. */
 import { isTooBusyToWrite } from "../../../../shared/wire/eligibility.ts";
 import { CURE } from "../../../../shared/vault/access-problem.ts";
-import { respondingHosts, type DoctorFacts, type StatusFileFacts } from "./facts.ts";
+import { respondingHosts, type DoctorFacts, type StatusFileFacts } from "./evidence/facts.ts";
 import {
   passingError,
   ok,

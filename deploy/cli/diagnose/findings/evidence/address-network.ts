@@ -1,8 +1,8 @@
 /** Finds a floating address on the wrong interface of this machine, or on none: its clients would hear nothing of it. */
 import { BlockList, isIPv6 } from "node:net";
 import { networkInterfaces } from "node:os";
-import type { OwnedAddress } from "../../../../shared/config/floating-addresses.ts";
-import { bareIp } from "../../../../shared/net/floating-ip.ts";
+import type { OwnedAddress } from "../../../../../shared/config/floating-addresses.ts";
+import { bareIp } from "../../../../../shared/net/floating-ip.ts";
 
 /** An address of this machine. */
 export interface OwnAddress {

@@ -2,10 +2,10 @@
  * Recognises a vault that is being moved: hosts serve from the old one, while the file names the new one. A host that restarts
  * now finds an empty vault, so no cure may ask for that. Pure.
  */
-import { MOVING_GUIDE } from "../../../../proxy/status/node-remarks.ts";
-import { passingError, trouble, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
-import type { VaultId } from "../../../../shared/ids.ts";
-import { isBehind } from "../../../../shared/wire/stranded.ts";
+import { MOVING_GUIDE } from "../../../../../proxy/status/node-remarks.ts";
+import { passingError, trouble, warning, type FindingLine } from "../../../../../proxy/status/findings/finding-line.ts";
+import type { VaultId } from "../../../../../shared/ids.ts";
+import { isBehind } from "../../../../../shared/wire/stranded.ts";
 import { reportedPools, respondingHosts, type DoctorFacts } from "./facts.ts";
 
 /** Returns the vault from which hosts serve if this configuration names another one; otherwise `null`. */

@@ -1,16 +1,16 @@
 /** All facts that the doctor judges, collected once. The checks are pure functions of them. */
-import type { UnwrittenEntries } from "../../../../shared/live-config/write-membership.ts";
-import type { Config, HostConfig, ProxyConfig, TlsFiles } from "../../../../shared/config/settings/config.ts";
-import type { Decisions } from "../../../../shared/formats/revisions/decisions.ts";
-import type { FileSystem } from "../../../../shared/vault/mount.ts";
-import type { TlsConcern } from "../../../../shared/tls/tls-concerns.ts";
-import type { Space } from "../../../../shared/vault/vault.ts";
-import type { ClockOffset } from "../../../../shared/wire/messages.ts";
-import type { MemberState } from "../../../../shared/vault/members/member-states.ts";
-import type { HostReport, PoolReport } from "../../../../shared/wire/reports.ts";
-import type { ClusterStatus } from "../../cluster/cluster-status.ts";
-import type { UnconfiguredPool } from "../../../../host/vault/unconfigured-pools.ts";
-import type { Difference } from "../../cluster/copies/config-differences.ts";
+import type { UnwrittenEntries } from "../../../../../shared/live-config/write-membership.ts";
+import type { Config, HostConfig, ProxyConfig, TlsFiles } from "../../../../../shared/config/settings/config.ts";
+import type { Decisions } from "../../../../../shared/formats/revisions/decisions.ts";
+import type { FileSystem } from "../../../../../shared/vault/mount.ts";
+import type { TlsConcern } from "../../../../../shared/tls/tls-concerns.ts";
+import type { Space } from "../../../../../shared/vault/vault.ts";
+import type { ClockOffset } from "../../../../../shared/wire/messages.ts";
+import type { MemberState } from "../../../../../shared/vault/members/member-states.ts";
+import type { HostReport, PoolReport } from "../../../../../shared/wire/reports.ts";
+import type { ClusterStatus } from "../../../cluster/cluster-status.ts";
+import type { UnconfiguredPool } from "../../../../../host/vault/unconfigured-pools.ts";
+import type { Difference } from "../../../cluster/copies/config-differences.ts";
 import type { RefusalCause } from "./refusal-cause.ts";
 
 /** Why a node takes no signed message from here. */

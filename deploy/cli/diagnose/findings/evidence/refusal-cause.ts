@@ -1,5 +1,5 @@
 /** Why a node takes no signed message from this machine, by the code of its refusal: each cause has another cure. Pure. */
-import type { SendFailure } from "../../../../shared/wire/transport/message-client.ts";
+import type { SendFailure } from "../../../../../shared/wire/transport/message-client.ts";
 
 export type RefusalCause =
   /** Nothing answers. */

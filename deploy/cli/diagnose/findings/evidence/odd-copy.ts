@@ -3,9 +3,9 @@
  * with data would replace it by nothing, or by an empty pool, so the data decides first, and then the number of nodes.
  * If each lacks such a pool, a person decides. Pure.
  */
-import { writesAt } from "../../../../host/vault/unconfigured-pools.ts";
-import type { HostReport } from "../../../../shared/wire/reports.ts";
-import { THERE, type Difference } from "../../cluster/copies/config-differences.ts";
+import { writesAt } from "../../../../../host/vault/unconfigured-pools.ts";
+import type { HostReport } from "../../../../../shared/wire/reports.ts";
+import { THERE, type Difference } from "../../../cluster/copies/config-differences.ts";
 
 /** With what one node runs. */
 export interface RunningCopy {

@@ -1,5 +1,5 @@
 /** Whether other nodes believe this machine. If not, what they refuse is no fault of theirs. Pure. */
-import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
+import { exclusionReason } from "../../../../../shared/formats/revisions/decisions.ts";
 import { respondingHosts, type DoctorFacts, type Refusal, type TlsFacts } from "./facts.ts";
 import type { RefusalCause } from "./refusal-cause.ts";
 
