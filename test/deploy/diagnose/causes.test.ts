@@ -516,6 +516,20 @@ test("the cure for an old application names an edited entry first, if that keeps
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(/^first repair the newer .*`replaces`/);
 });
 
+test("an old host needs only the application of the primary, although a third host has an earlier text of the entry", () => {
+  const unfit = "The pool's state contains the schema entry b, which this application does not know";
+  const edited = "Cannot apply the schema entry b: its text was changed after it ran";
+  const third = { ...standby, host: { ...standby.host, id: "host-c" as NodeId } };
+  const hosts = [
+    primary,
+    { ...standby, report: report({}, { unfit }) },
+    { ...third, report: report({ host: third.host.id }, { unfit: edited }) },
+  ];
+  expect(diagnose(facts({ hosts })).find(({ text }) => text.includes(unfit))?.mend).toBe(
+    "give this host the application that host-a runs, and restart it",
+  );
+});
+
 test("the doctor does not ask for the former application while another host takes the pool over", () => {
   const unfit = "Cannot apply the schema entry b: UNIQUE constraint failed";
   const hosts = [

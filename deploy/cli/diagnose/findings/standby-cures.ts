@@ -152,6 +152,10 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
   const isNew = reportedPools(facts).every((one) => one.pool !== pool || one.lsn === 0);
   if (known?.unfit === ENTRY_FAILED && !isServed) return isNew ? FIRST_ENTRY : FORMER_APP;
   const isEdited = reportedPools(facts).some((one) => one.pool === pool && TEXT_CHANGED.test(one.unfit ?? ""));
+  const primary = reportedPools(facts).find((one) => one.pool === pool && one.serving);
+  // The primary has the text that ran. Another pool of the application may have run the other text.
+  if (known?.unfit === ENTRY_UNKNOWN && isEdited && !isShared && primary !== undefined)
+    return `give this host the application that ${primary.host} runs, and restart it`;
   // The newer application would not help this host either.
   if (known?.unfit === ENTRY_UNKNOWN && isEdited)
     return `first repair the newer application on the other hosts, whose entry was changed after it ran: ${cureOf("its text was changed after it ran", pool, facts)}. Afterwards update this host`;
