@@ -3,6 +3,7 @@
  * second signal ends it at once.
  */
 import type { Config } from "../shared/config/settings/config.ts";
+import { reasonOf } from "../shared/errors.ts";
 import type { NodeId } from "../shared/ids.ts";
 import { guardPrints } from "../shared/runtime/output/guard-prints.ts";
 import { killSelf } from "../shared/runtime/kill-self.ts";
@@ -24,8 +25,12 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   guardPrints(log);
   const status = (): string => host.reports().map(roleText).join(", ");
   const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
-  const onWait = (reason: string): void => manager.waiting(`waits for its vault: ${reason}`);
-  const { host, stop, reload } = await startHostProcess({ config, id, log, onWait });
+  const onWait = (reason: string): void => void manager.notReady(`waits for its vault: ${reason}`);
+  const { host, stop, reload } = await startHostProcess({ config, id, log, onWait }).catch(async (error: unknown) => {
+    // systemd keeps the last status of a failed unit, which would still blame the vault.
+    await manager.notReady(`did not start: ${reasonOf(error)}`);
+    throw error;
+  });
   growV8YoungGeneration();
   const stopSignal = nextStopSignal();
   host.announce();

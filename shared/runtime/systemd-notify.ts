@@ -45,9 +45,10 @@ export class SystemdNotifier {
     this.#options = options;
   }
 
-  /** Says why the node is not ready yet: `systemctl start` waits without a word, so people look at the status. */
-  waiting(reason: string): void {
+  /** Says why the node is not ready: `systemctl start` gives no reason, so people look at the status. Never rejects. */
+  notReady(reason: string): Promise<void> {
     if (this.#isEnabled) this.#send(statusLine(reason));
+    return this.#sending;
   }
 
   /** Reports that the node serves or follows. From now on it feeds the watchdog while this thread's timers run. */

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { Nodes, ON_LOOPBACK } from "../cluster/nodes.ts";
@@ -66,6 +66,24 @@ describe.skipIf(!has("systemd-notify") || !has("python3"))("a node under systemd
     expect(heard[1]).toMatch(/^STATUS=waits for its vault: .*vault/);
     renameSync(away, vault);
     await until(() => heard.some((line) => line.startsWith("READY=1 | STATUS=main: ")));
+  });
+
+  it("a host that has waited for its vault and then cannot load its application no longer blames the vault", async () => {
+    const { socket, heard } = await listen();
+    const environment = () => ({ NOTIFY_SOCKET: socket });
+    const app = join(dirname(socket), "slip.mjs");
+    writeFileSync(app, "new Sett();");
+    const nodes = await Nodes.make({ hosts: 1, app, placement: { ...ON_LOOPBACK, environment } });
+    onTestFinished(() => nodes.end());
+    const [vault, away] = [join(nodes.folder, "vault"), join(nodes.folder, "away")];
+    renameSync(vault, away);
+    nodes.start("host-a");
+    await until(() => heard.length > 1);
+    renameSync(away, vault);
+    await until(() => heard.some((line) => line.includes("Sett")));
+    expect(heard.findLast((line) => line.startsWith("STATUS="))).toMatch(
+      /^STATUS=did not start: Cannot load the application .*Sett is not defined/,
+    );
   });
 
   it("a host names its role in each pool, also if they run in threads", async () => {
