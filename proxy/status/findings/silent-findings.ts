@@ -116,5 +116,5 @@ function whyStart({ reason, version }: Pick<HostStatus, "reason" | "version">): 
   if (reason === "missed") return "It does not answer at all: look for its machine and its network first. Then, on it:";
   if (reason === "hung")
     return "Its process runs, but hangs. Its log says where. End that process. Then, on its machine:";
-  return "Its machine answers, its process has ended. A supervisor may start it by itself. Otherwise, on it:";
+  return "Its machine answers, its process has ended. Its log says why, or the terminal of hotspare up. A supervisor may start it by itself. Otherwise, on its machine:";
 }

@@ -260,6 +260,10 @@ describe("the status page begins with", () => {
     expect(finding).toMatchObject({ tone: "warn", headline: "main is served, but no other host could take over." });
   });
 
+  test("where to read why a host has ended, because a new start does not help an application with a mistake", () => {
+    expect(JSON.stringify(first(followed().dead(B).dead(C))?.steps)).toContain("Its log says why");
+  });
+
   test("an alarm that no host serves, each host to start, and that nothing is lost", () => {
     const finding = first(followed().dead(B).dead(C).dead(A));
     expect(finding).toMatchObject({ tone: "bad", headline: "No host serves." });
