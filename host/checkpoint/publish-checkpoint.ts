@@ -31,6 +31,9 @@ export interface PublishCheckpointOptions {
   readonly zstd?: Zstd | undefined;
 }
 
+/** The image thread rests at each beat, so their number must not depend on the block size of the zstd library. */
+const BEAT_BYTES = 1024 * 1024;
+
 /** @throws errors of `beat`; {HotspareError} HS_VAULT_IO */
 export async function publishCheckpoint(options: PublishCheckpointOptions): Promise<PublishFileResult> {
   const { pool, manifest } = options;
@@ -61,7 +64,11 @@ async function create(
 
 async function isIntact({ vault, pool, manifest, beat, zstd }: PublishCheckpointOptions): Promise<boolean> {
   let bytes = 0;
-  const write = (chunk: Buffer): void => beat("verify", (bytes += chunk.length));
+  const write = (chunk: Buffer): void => {
+    const beats = Math.floor(bytes / BEAT_BYTES);
+    bytes += chunk.length;
+    if (Math.floor(bytes / BEAT_BYTES) > beats) beat("verify", bytes);
+  };
   return (await readImage({ vault, pool, facts: manifest, write, zstd })).type === "intact";
 }
 

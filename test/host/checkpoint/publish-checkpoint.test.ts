@@ -3,6 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { restoreCheckpoint, type RestoreResult } from "../../../host/checkpoint/restore-checkpoint.ts";
+import { publishCheckpoint } from "../../../host/checkpoint/publish-checkpoint.ts";
+import { nodeZstd } from "../../../shared/formats/checkpoint/node-zstd.ts";
+import { OUTPUT_BYTES, type Zstd } from "../../../shared/formats/checkpoint/zstd.ts";
+import { systemClock } from "../../../shared/system-clock.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { checkpointImageName, checkpointManifestName, type VaultName } from "../../../shared/vault/layout.ts";
 import type { Sha256 } from "../../../shared/ids.ts";
@@ -35,6 +39,24 @@ test("a restore returns the newest published checkpoint", async () => {
   expect(await publish(vault, old)).toEqual({ type: "published" });
   const restored = await restore(vault);
   expect(restored).toMatchObject({ type: "restored", head: sampleHead(9), skipped: [] });
+});
+
+test("the check of an image rests once per MiB, also if its library returns small blocks, as zstd-napi does", async () => {
+  const { manifest, packed } = await sampleCheckpoint(sampleHead(5), 40_000);
+  const zstd: Zstd = {
+    ...nodeZstd,
+    async *inflate(source, maxBytes) {
+      for await (const block of nodeZstd.inflate(source, maxBytes))
+        for (let at = 0; at < block.length; at += OUTPUT_BYTES) yield block.subarray(at, at + OUTPUT_BYTES);
+    },
+  };
+  const phases: string[] = [];
+  const vault = new MemoryVault({ random: seededRandom(1) });
+  const beat = (phase: string): void => void phases.push(phase);
+  await publishCheckpoint({ vault, clock: systemClock, pool: POOL, manifest, image: packed, beat, zstd });
+  const mebibytes = Math.floor(manifest.imageBytes / 2 ** 20);
+  expect(mebibytes).toBeGreaterThan(0);
+  expect(phases.filter((phase) => phase === "verify")).toHaveLength(mebibytes);
 });
 
 test("a crash after any step of publishing leaves the old or the new checkpoint as the newest one, whole", async () => {
