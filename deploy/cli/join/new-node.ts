@@ -5,6 +5,7 @@ import { effectiveConfig } from "../../../shared/live-config/effective-config.ts
 import { registeredNode, type RegisteredNode } from "../../../shared/config/registered-node.ts";
 import { HotspareError, misused } from "../../../shared/errors.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
+import { parseAddress } from "../../../shared/net/address.ts";
 import type { Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeRegistration } from "../../../shared/config/node-registration.ts";
 
@@ -22,6 +23,8 @@ export interface NewNodeOptions {
   readonly gossip?: string;
 }
 
+const ADDRESSES = ["listen", "advertise", "control", "admin", "gossip"] as const;
+
 export class NewNode {
   readonly id: NodeId;
   readonly registration: NodeRegistration;
@@ -35,7 +38,7 @@ export class NewNode {
     this.id = parseNodeId(options.id);
     this.registration = options.proxy ? proxyOf(options) : hostOf(options, file);
     const node = registeredNode(this.registration, file);
-    if (node === null) throw misused("invalid address. Expected host:port, such as 10.0.0.4:7100");
+    if (node === null) throw misused(`${invalidAddress(options)}, expected host:port, such as 10.0.0.4:7100`);
     const vault = options.vault === undefined ? null : resolve(options.vault);
     this.#node = node.kind === "host" ? { ...node, host: { ...node.host, vault } } : node;
   }
@@ -68,8 +71,7 @@ export class NewNode {
     const known = [...hosts, ...proxies].find(({ id }) => id === this.id);
     if (known === undefined) return false;
     const own = this.#node.kind === "host" ? this.#node.host : this.#node.proxy;
-    const addresses = ["listen", "advertise", "control", "admin", "gossip"] as const;
-    const same = addresses.every((key) => JSON.stringify(valueOf(known, key)) === JSON.stringify(valueOf(own, key)));
+    const same = ADDRESSES.every((key) => JSON.stringify(valueOf(known, key)) === JSON.stringify(valueOf(own, key)));
     if (same) return true;
     const reason = `there is already a node ${this.id} with other addresses. ${advice}`;
     throw new HotspareError("HS_DECISION_REFUSED", { reason });
@@ -82,6 +84,11 @@ export class NewNode {
     const { data, vault } = own;
     return { ...sum, hosts: sum.hosts.map((host) => (host.id === this.id ? { ...host, data, vault } : host)) };
   }
+}
+
+function invalidAddress(options: NewNodeOptions): string {
+  const wrong = ADDRESSES.find((key) => options[key] !== undefined && parseAddress(options[key]) === null);
+  return wrong === undefined ? "found an invalid address" : `--${wrong}: found ${options[wrong]}`;
 }
 
 function hostOf(options: NewNodeOptions, file: string): NodeRegistration {
