@@ -1,8 +1,9 @@
 /** An error in the file of the jobs: what operators see. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { expect, test } from "vitest";
+import { MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
 
@@ -31,13 +32,20 @@ test("status and doctor name the file and its error, and give no other advice", 
   }
 });
 
-const RUNS_JOBS = `import { runJobs } from "${join(import.meta.dirname, "../../host/app/jobs/run-jobs.ts")}";
+/** Of the program that the nodes run: another copy would count as code of the application. */
+const API = join(MAIN, "../../../host/api", `public${extname(MAIN)}`);
+const RUNS_JOBS = `import { runJobs } from "${API}";
 export default runJobs({ mail: { run() {} } });`;
 
 test.for([
   ["without an export", "export const jobs = {};\n", /Error: \S+jobs.mjs has no default export/],
   ["with a syntax error", "\nexport default (;\n", /SyntaxError: .*jobs.mjs:2/],
   ["that is missing", null, /Error: the worker \S+jobs.mjs does not exist/],
+  [
+    "with a wrong field, at the line of that job",
+    RUNS_JOBS.replace("mail: {", '\nsms: { run() {} },\nmail: { every: "5m",'),
+    /Error: Job mail cannot be used: every: found 5m.*jobs.mjs:4\)/,
+  ],
   [
     "that lacks their tables",
     RUNS_JOBS,

@@ -6,7 +6,7 @@
 import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
-import { reasonOf } from "../../../shared/errors.ts";
+import { isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { nearestPlace, placeInApplication, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { SMALL_THREAD_HEAP } from "../../../shared/runtime/threads/thread-heap.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
@@ -124,6 +124,12 @@ async function load(module: string): Promise<AppWorker> {
 /** Node.js would first quote the line that has thrown. That helps only if the application has that line. */
 function endPlainly(error: unknown): never {
   if (!(error instanceof Error)) throw error;
+  const place = nearestPlace(error);
+  if (isHotspareError(error) && error.code === "HS_JOB_INVALID" && place !== null) {
+    // The stack leads only to `runJobs`, which has all jobs.
+    console.error(`Error: ${error.message} (${placeOfProperty(place, String(error.details["name"]))})`);
+    process.exit(1);
+  }
   // `importModule` has put the place of that cause into the message.
   if (error instanceof SyntaxError && error.cause instanceof SyntaxError) delete error.cause;
   else if (error instanceof SyntaxError || placeInApplication(error) !== null) throw error;
