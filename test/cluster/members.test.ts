@@ -1,6 +1,7 @@
 /** Clusters whose vault lies on the disks of three machines. `test/cluster/chaos.test.ts` causes more faults there. */
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, it } from "vitest";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
@@ -81,6 +82,16 @@ it("a cluster that was stopped moves from a folder to the disks of members, and 
   await nodes.served();
   const { spaces } = (await (await fetch(`${nodes.url()}/spaces`)).json()) as { spaces: { space: string }[] };
   expect(spaces.map(({ space }) => space)).toEqual(["first", "second", "third"]);
+});
+
+it("init waits for members that are still starting, as when a script runs the steps of the installation", async () => {
+  nodes = await Nodes.make({ hosts: 3, onMembers: true });
+  for (const member of nodes.members) await nodes.signal(member, "SIGTERM");
+  const said = nodes.command("init", "--yes");
+  // Long enough for init to find nobody.
+  await sleep(2000);
+  for (const member of nodes.members) nodes.start(member);
+  expect(await said).toContain("Nothing is missing");
 });
 
 it("a command that reads the vault says that members must run, after somebody has stopped all processes", async () => {

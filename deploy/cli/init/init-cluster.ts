@@ -25,6 +25,8 @@ export interface InitOptions extends VaultTools {
   /** Text of a new configuration, without `vault.id`. */
   readonly template: string;
   readonly env: Env;
+  /** Waits some seconds for members that have all they need to start. */
+  readonly awaitsMembers?: boolean;
 }
 
 export interface Initialised {
@@ -88,7 +90,8 @@ async function inspect(options: InitOptions): Promise<Found> {
   const isNew = !existsSync(file);
   const config = isNew ? toConfig(parseConfig(options.template, file, options.env)) : loadConfig(file, options.env);
   const secretMissing = missingSecret(config.secret, options.env);
-  return { config, isNew, secretMissing, vault: await inspectVault(config, options) };
+  const mayStart = options.awaitsMembers === true && !isNew && secretMissing === null;
+  return { config, isNew, secretMissing, vault: await inspectVault(config, options, mayStart) };
 }
 
 const idOf = ({ vault }: Found): VaultId | null => (typeof vault === "object" ? vault.id : null);

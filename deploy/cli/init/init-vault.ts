@@ -46,10 +46,11 @@ export type FoundVault = { readonly id: VaultId } | "none" | "away";
 
 /**
  * Looks for the configured vault. Changes nothing.
+ * @param mayStart whether members may be starting, so that it is too early to call them away
  * @throws {HotspareError} HS_VAULT_… if it is, or may be, something else.
  */
-export async function inspectVault(config: Config, tools: VaultTools): Promise<FoundVault> {
-  if (config.vault.members.length > 0) return await inspectMembers(config, tools);
+export async function inspectVault(config: Config, tools: VaultTools, mayStart = false): Promise<FoundVault> {
+  if (config.vault.members.length > 0) return await inspectMembers(config, tools, mayStart);
   const id = await inspectPlace(config, tools);
   return id === null ? "none" : { id };
 }
@@ -58,9 +59,14 @@ export async function inspectVault(config: Config, tools: VaultTools): Promise<F
 const START_MS = 10_000;
 const RETRY_MS = 50;
 
-async function inspectMembers(config: Config, tools: VaultTools): Promise<FoundVault> {
+async function inspectMembers(config: Config, tools: VaultTools, mayStart: boolean): Promise<FoundVault> {
   const isAway = await withMembers(config, tools, async (members) => {
-    if (members.every(({ welcome }) => welcome === null)) return true;
+    const isSilent = (): boolean => members.every(({ welcome }) => welcome === null);
+    const giveUpMs = tools.clock.monotonicMs() + (mayStart ? START_MS : 0);
+    while (isSilent()) {
+      if (tools.clock.monotonicMs() >= giveUpMs) return true;
+      await sleep(tools.clock, RETRY_MS);
+    }
     // Whether there is a vault is unknown, and a new one could not be made. The others may be starting.
     const isUnknown = (): boolean => members.every(({ welcome }) => !welcome?.configuration);
     const endMs = tools.clock.monotonicMs() + START_MS;

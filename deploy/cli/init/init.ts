@@ -78,7 +78,9 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
   const { template: text, token } = ask === null ? usual : await askCluster({ ask, print, random });
   const template = isNew ? withApp(text, app, file) : text;
   const options = { ...toolsOf(context), file, template };
-  const missing = await patiently(context, "checking the vault", () => missingParts(options));
+  const missing = await patiently(context, "checking the vault", () =>
+    missingParts({ ...options, awaitsMembers: true }),
+  );
   if (ask !== null && missing.length > 0) print(`\n${template}`);
   if (missing.length > 0 && !yes && !(await agrees(missing, context))) return print("Nothing was created.");
   // Nobody may read the output of a script.
