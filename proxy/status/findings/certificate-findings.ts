@@ -130,13 +130,17 @@ function finding(concerns: readonly Concern[], headline: string, around: Around)
     ([reason, same]) => `${reason} (${same.map(({ id }) => id).join(", ")})`,
   );
   const how = `${APPLIED}${concerns.some(({ reason }) => /expire/i.test(reason)) ? OR_CLOCK : ""}`;
+  const usual = concerns.every(isUnreadable)
+    ? step("Give these files to the user of the nodes.", "They go on by themselves then.", "hotspare doctor")
+    : step("Replace the certificate and its key.", how, "hotspare doctor");
   const cures = [...new Set(concerns.map(caCure))].map((cure) =>
-    cure === null
-      ? step("Replace the certificate and its key.", how, "hotspare doctor")
-      : step(sentence(cure), "", "hotspare doctor"),
+    cure === null ? usual : step(sentence(cure), "", "hotspare doctor"),
   );
   return [{ ...warn(headline, `${texts.join("; ")}.`, ...cures), lines: linesOf(concerns, around) }];
 }
+
+/** A renewal as root leaves such files, and so would the next one. */
+const isUnreadable = ({ reason }: Concern): boolean => reason.includes("EACCES");
 
 function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Around): readonly FindingLine[] {
   // One certificate often serves several sections.
@@ -147,7 +151,8 @@ function linesOf(concerns: readonly Concern[], { machineOf = (id) => id }: Aroun
     const names = [...new Set(same.map(({ id }) => id))].join(", ");
     const keys = [...new Set(same.flatMap(({ reason }) => keysIn(reason).split(", ")))].join(", ");
     const replace = `replace the files of ${keys} on the machine of ${names}: nodes apply them within seconds`;
-    const mend = certificateCure(first.reason) ?? caCure(first) ?? replace;
+    const allow = `on the machine of ${names}, give that file and its folder to the user of the nodes with chown: they go on by themselves`;
+    const mend = certificateCure(first.reason) ?? caCure(first) ?? (isUnreadable(first) ? allow : replace);
     const text = `${names}: ${first.reason}`;
     const links = { states: same.map(({ id }) => trouble.certificate(machineOf(id))) };
     if (first.isRejected && same.every(isByWrongClock))

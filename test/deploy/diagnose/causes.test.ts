@@ -530,6 +530,16 @@ test("an old host needs only the application of the primary, although a third ho
   );
 });
 
+test("a renewed certificate that nodes of another machine may not read needs another owner, not another renewal", () => {
+  const reason = "tls.control.cert: EACCES: permission denied, open '/etc/hotspare/tls/node.crt'";
+  const certificates = [{ reason, isRejected: false }];
+  const seenProxies = status.proxies.map((one) => (one.id === "proxy-2" ? { ...one, certificates } : one));
+  const found = diagnose(facts({ status: { ...status, proxies: seenProxies } })).find(({ text }) =>
+    text.includes(reason),
+  );
+  expect(found?.mend).toContain("with chown");
+});
+
 test("the doctor does not ask for the former application while another host takes the pool over", () => {
   const unfit = "Cannot apply the schema entry b: UNIQUE constraint failed";
   const hosts = [
