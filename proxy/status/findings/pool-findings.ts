@@ -47,14 +47,20 @@ const ROOM_IN_SHARE = step(
   "hotspare doctor",
 );
 
+const notServed = (pools: readonly PoolStatus[]): string =>
+  `${namesOf(pools)} ${pools.length === 1 ? "is" : "are"} not served`;
+
 export function refusingWrites({ pools }: JudgedView): readonly Finding[] {
   const refusing = pools.filter(({ state }) => state === "read-only");
   if (refusing.length === 0) return [];
   const order = "Make room in the vault, or let the hosts write to it.";
   const what = refusing.every((pool) => pool.trouble?.includes(ONLY_FILES)) ? "files" : "writes";
+  // Full disks stop some pools altogether. This finding has their cure and comes first, so it must not hide them.
+  const waiting = pools.filter((pool) => isActive(pool) && pool.state === "waiting");
+  const worse = waiting.length === 0 ? "" : `, and ${notServed(waiting)}`;
   const finding = bad(
-    `${namesOf(refusing)} ${refusing.length === 1 ? "accepts" : "accept"} no ${what}.`,
-    `Reads go on. ${firstSentence(refusing[0]?.trouble)}`,
+    `${namesOf(refusing)} ${refusing.length === 1 ? "accepts" : "accept"} no ${what}${worse}.`,
+    `Reads ${worse === "" ? "" : `of ${namesOf(refusing)} `}go on. ${firstSentence(refusing[0]?.trouble)}`,
     step(order, "Writes go on by themselves then.", "hotspare doctor"),
   );
   return [{ ...finding, lines: refusing.map(refusingLine) }];
@@ -193,7 +199,7 @@ export function unserved(
       ? "The vault lacks records. Keep the data folders of all hosts."
       : "No acknowledged write is lost.";
   const finding = bad(
-    all ? "No host serves." : `${namesOf(waiting)} ${waiting.length === 1 ? "is" : "are"} not served.`,
+    all ? "No host serves." : `${notServed(waiting)}.`,
     `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
     ...(isVaultOld ? [NEWEST_POOLS] : []),
     ...(waiting.some((pool) => pool.trouble === STILL_OPENED) ? [AWAIT_OPENING] : []),

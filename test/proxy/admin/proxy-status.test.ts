@@ -158,6 +158,8 @@ test("the status shows a problem of a primary that refuses writes, although it s
   const trouble = "host-a refuses writes: HS_VAULT_FULL: 3 files are free";
   expect(status.pools[0]).toMatchObject({ state: "read-only", primary: A, trouble });
   expect(pageOf(status)).toContain("main accepts no writes.");
+  const pools = status.pools.flatMap((pool) => [pool, { ...pool, id: "shop", state: "waiting" as const, next: null }]);
+  expect(pageOf({ ...status, pools })).toContain("main accepts no writes, and shop is not served.");
   expect(pageOf(status)).not.toContain("Nothing for you to do.");
   expect(await metricsOf(status)).toContain('hotspare_proxy_pool_serving{pool="main"} 1');
 });
