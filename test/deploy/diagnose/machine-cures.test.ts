@@ -310,8 +310,19 @@ describe.skipIf(noLan !== null)("the doctor's first advice helps when the cable 
   test("and the doctor runs on that machine", async () => {
     lan.cut("m2");
     const advice = await cureOf(/^nothing outside this machine answers \(198\.18\.77\.1, 198\.18\.77\.3\): /);
-    expect(advice).toMatch(/^repair the network of this machine: its link, /);
+    expect(advice).toMatch(/\. If they run, repair the network of this machine: its link, /);
     lan.heal("m2");
+    await content();
+  });
+
+  test("or when the two other machines lose their power", async () => {
+    const [machines, off] = [["m1", "m3"], nodes.ids.filter((id) => id !== "host-b" && id !== "proxy-2")];
+    for (const machine of machines) lan.cut(machine);
+    await Promise.all(off.map((id) => nodes.signal(id, "SIGKILL")));
+    const advice = await cureOf(/^nothing outside this machine answers /);
+    expect(advice).toMatch(/^start those machines if they are off\. /);
+    for (const machine of machines) lan.heal(machine);
+    for (const id of off) nodes.start(id);
     await content();
   });
 });

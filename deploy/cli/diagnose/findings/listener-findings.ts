@@ -61,8 +61,8 @@ const THERE = /ECONNREFUSED|ECONNRESET/;
 const NO_NETWORK = /ENETUNREACH|ENETDOWN|EADDRNOTAVAIL/;
 
 /**
- * If no other machine answers, all of them may be gone, but this one is the likely cause, and the first to look at. Of two
- * machines nobody can tell which one it is.
+ * If no other machine answers, all of them are off or this one is cut off. Both look the same from here, unless this machine has
+ * no route at all, so the cure names both. With only one other machine, the finding about that machine does so.
  */
 function cutOff({ hosts, proxies, own, decisions, status }: DoctorFacts): readonly FindingLine[] {
   const others = [
@@ -80,10 +80,11 @@ function cutOff({ hosts, proxies, own, decisions, status }: DoctorFacts): readon
   if (own.size === 0 || isHeard || !others.every(isGone)) return [];
   const machines = [...new Set(others.map(({ machine }) => machine))];
   const reason = others[0]?.refusal?.reason ?? "";
-  if (machines.length < 2 && !NO_NETWORK.test(reason)) return [];
+  const hasNoRoute = NO_NETWORK.test(reason);
+  if (machines.length < 2 && !hasNoRoute) return [];
   const text = `nothing outside this machine answers (${machines.join(", ")}): ${reason}`;
-  const mend =
-    "repair the network of this machine: its link, its address, its routes and its firewall. Its nodes then go on by themselves";
+  const first = hasNoRoute ? "" : "start those machines if they are off. If they run, ";
+  const mend = `${first}repair the network of this machine: its link, its address, its routes and its firewall. The nodes then go on by themselves`;
   return [passingError("network", text, mend, { states: [trouble.network] })];
 }
 
