@@ -15,7 +15,7 @@ import { dataFailure } from "../shared/vault/data-failure.ts";
 import { killSelf } from "../shared/runtime/kill-self.ts";
 import type { processLog } from "../shared/runtime/process-log.ts";
 import { systemRandom } from "../shared/random.ts";
-import { waitForFiles } from "../shared/config/wait-for-files.ts";
+import { waitForFiles, type FileWait } from "../shared/config/wait-for-files.ts";
 import { KeyRing } from "../shared/signature/key-ring.ts";
 import { watchNetworks } from "../shared/tls/tls-watch.ts";
 import { systemClock } from "../shared/system-clock.ts";
@@ -25,7 +25,7 @@ import type { RunningHost } from "./running-host.ts";
 import { openHostNetworks } from "./platform/system-networks.ts";
 import { systemPlatform } from "./platform/system-platform.ts";
 
-export interface HostProcessOptions extends Pick<HostOptions, "onWait"> {
+export interface HostProcessOptions extends Pick<HostOptions, "onWait">, Pick<FileWait, "onFileWait"> {
   readonly config: Config;
   readonly id: NodeId;
   readonly log: Awaited<ReturnType<typeof processLog>>;
@@ -42,11 +42,15 @@ export interface HostProcess {
 }
 
 /** @throws {HotspareError} what `startHost` throws; HS_SECRET_UNREADABLE, HS_TLS_UNUSABLE */
-export async function startHostProcess({ config, id, log, app, onWait }: HostProcessOptions): Promise<HostProcess> {
+export async function startHostProcess(options: HostProcessOptions): Promise<HostProcess> {
+  const { config, id, log, app, onWait, onFileWait } = options;
   const env = process.env;
   const clock = systemClock;
-  const secret = new KeyRing(await waitForFiles(() => readSecret(config.secret, env), { clock, log }), clock);
-  const networks = await openHostNetworks(config, id, log);
+  const secret = new KeyRing(
+    await waitForFiles(() => readSecret(config.secret, env), { clock, log, onFileWait }),
+    clock,
+  );
+  const networks = await openHostNetworks(config, id, log, onFileWait);
   const decided = new DecisionApplier({ file: config.file, env, clock, log });
   // Before the first thread starts, which would otherwise read these files itself.
   let onSecret: ((problem: string | null) => void) | null = null;

@@ -26,7 +26,8 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   const status = (): string => host.reports().map(roleText).join(", ");
   const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
   const onWait = (reason: string): void => void manager.notReady(`waits for its vault: ${reason}`);
-  const { host, stop, reload } = await startHostProcess({ config, id, log, onWait }).catch(async (error: unknown) => {
+  const starting = startHostProcess({ config, id, log, onWait, onFileWait: manager.onFileWait });
+  const { host, stop, reload } = await starting.catch(async (error: unknown) => {
     // systemd keeps the last status of a failed unit, which would still blame the vault.
     await manager.notReady(`did not start: ${reasonOf(error)}`);
     throw error;

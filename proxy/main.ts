@@ -78,17 +78,19 @@ export async function runProxy(
 ): Promise<void> {
   collectInOneThread();
   const log = await processLog(id);
-  const keys = await waitForFiles(() => readSecret(config.secret, process.env), { clock: systemClock, log });
+  const status = (): string =>
+    proxy
+      .status()
+      .pools.map((pool) => `${pool.id}: ${pool.state}`)
+      .join(", ");
+  const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
+  // The status line belongs to a predecessor as long as it serves.
+  const wait = { clock: systemClock, log, onFileWait: predecessor === null ? manager.onFileWait : undefined };
+  const keys = await waitForFiles(() => readSecret(config.secret, process.env), wait);
   const secret = new KeyRing(keys, systemClock);
   const { cluster } = config;
   const listeners = new PassedListeners(claimedSockets, predecessor?.listeners ?? {});
-  const networks = await Networks.open(TLS_SECTIONS, {
-    tls: config.tls,
-    under: listeners,
-    clock: systemClock,
-    log,
-    waits: true,
-  });
+  const networks = await Networks.open(TLS_SECTIONS, { tls: config.tls, under: listeners, waits: true, ...wait });
   const { sockets } = networks;
   const identity = networks.identity("public");
   warnOfOpenListeners(config, id, log);
@@ -181,12 +183,6 @@ export async function runProxy(
   const onLook = (problem: string | null): void => reloader.secretRead(problem);
   const unwatchSecret = watchSecret({ source: config.secret, keys: secret, clock: systemClock, log, onLook });
   const unwatchTls = watchNetworks(networks, own && { admin: own.admin, control: own.gossip }, proxy.expectPause);
-  const status = (): string =>
-    proxy
-      .status()
-      .pools.map((pool) => `${pool.id}: ${pool.state}`)
-      .join(", ");
-  const manager = new SystemdNotifier({ env: process.env, pid: process.pid, clock: systemClock, log, status });
   const successor = new Successor({
     clock: systemClock,
     log,

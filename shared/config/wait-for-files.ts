@@ -9,24 +9,40 @@ import type { Log } from "../log.ts";
 
 const AGAIN_MS = 2000;
 
+export interface FileWait {
+  readonly clock: Clock;
+  readonly log: Pick<Log, "warn">;
+  /** Called with each new reason to wait, and with `null` when a wait has ended, also by an error. */
+  readonly onFileWait?: ((reason: string | null) => Promise<void>) | undefined;
+}
+
 /** @throws what `read` throws, unless the error says that a later attempt may succeed. */
-export async function waitForFiles<T>(
-  read: () => T | Promise<T>,
-  { clock, log }: { readonly clock: Clock; readonly log: Pick<Log, "warn"> },
-): Promise<T> {
-  for (let told: string | null = null; ;) {
-    try {
-      return await read();
-    } catch (error) {
-      if (!isHotspareError(error)) throw error;
-      if (!error.retry) throw lacksFolder(error) ? forSupervisor(error) : error;
-      const reason = error.message;
-      if (reason !== told)
-        log.warn({ event: "waits-for-files", reason }, "the node waits for files that it cannot use yet");
-      told = reason;
+export async function waitForFiles<T>(read: () => T | Promise<T>, { clock, log, onFileWait }: FileWait): Promise<T> {
+  let told: string | null = null;
+  try {
+    for (;;) {
+      try {
+        return await read();
+      } catch (error) {
+        const reason = reasonToWait(error);
+        if (reason !== told) {
+          log.warn({ event: "waits-for-files", reason }, "the node waits for files that it cannot use yet");
+          await onFileWait?.(reason);
+        }
+        told = reason;
+      }
+      await sleep(clock, AGAIN_MS);
     }
-    await sleep(clock, AGAIN_MS);
+  } finally {
+    if (told !== null) await onFileWait?.(null);
   }
+}
+
+/** @throws the error, if waiting does not help. */
+function reasonToWait(error: unknown): string {
+  if (!isHotspareError(error)) throw error;
+  if (!error.retry) throw lacksFolder(error) ? forSupervisor(error) : error;
+  return error.message;
 }
 
 const lacksFolder = ({ code, cause }: HotspareError): boolean =>

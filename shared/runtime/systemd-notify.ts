@@ -51,6 +51,10 @@ export class SystemdNotifier {
     return this.#sending;
   }
 
+  /** Says which file the node waits for. `null` clears the line, which systemd would keep if the start then failed. */
+  readonly onFileWait = (reason: string | null): Promise<void> =>
+    this.notReady(reason === null ? "" : `waits for a file: ${reason}`);
+
   /** Reports that the node serves or follows. From now on it feeds the watchdog while this thread's timers run. */
   ready(): void {
     if (!this.#isEnabled) return;

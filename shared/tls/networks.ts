@@ -8,14 +8,14 @@ import type { TlsSection } from "../config/settings/tls-settings.ts";
 import type { Log } from "../log.ts";
 import type { Sockets } from "../net/sockets.ts";
 import { filesIn, issuedIn } from "../config/acme-of.ts";
-import { waitForFiles } from "../config/wait-for-files.ts";
+import { waitForFiles, type FileWait } from "../config/wait-for-files.ts";
 import { RefusalLog } from "../wire/transport/refusal-log.ts";
 import { IssuedIdentity } from "./issued-identity.ts";
 import { TlsIdentity } from "./tls-identity.ts";
 import { readTlsMaterial, readTrust, type TlsMaterial } from "./tls-material.ts";
 import { TlsSockets } from "./tls-sockets.ts";
 
-export interface NetworkOptions {
+export interface NetworkOptions extends Pick<FileWait, "onFileWait"> {
   readonly tls: TlsConfig;
   /** The sockets without TLS. */
   readonly under: Sockets;

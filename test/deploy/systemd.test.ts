@@ -68,6 +68,28 @@ describe.skipIf(!has("systemd-notify") || !has("python3"))("a node under systemd
     await until(() => heard.some((line) => line.startsWith("READY=1 | STATUS=main: ")));
   });
 
+  it.each(["host-a", "proxy-1", "host-a-member"])(
+    "%s says that it waits for a secret that is still empty",
+    async (id) => {
+      const { socket, heard } = await listen();
+      let variables = {};
+      const placement = { ...ON_LOOPBACK, environment: () => variables };
+      const nodes = await Nodes.make({ hosts: 3, onMembers: id.endsWith("-member"), placement });
+      onTestFinished(() => nodes.end());
+      if (nodes.members.includes(id)) await nodes.signal(id, "SIGTERM");
+      const file = join(nodes.folder, "cluster.key");
+      const secret = readFileSync(file);
+      writeFileSync(file, "");
+      variables = { NOTIFY_SOCKET: socket };
+      nodes.start(id);
+      await until(() => heard.length > 1);
+      expect(heard[1]).toMatch(/^STATUS=waits for a file: .*cluster\.key/);
+      writeFileSync(file, secret);
+      await until(() => heard.some((line) => line.startsWith("READY=1")));
+      expect(heard).toContain("STATUS=");
+    },
+  );
+
   it("a host that has waited for its vault and then cannot load its application no longer blames the vault", async () => {
     const { socket, heard } = await listen();
     const environment = () => ({ NOTIFY_SOCKET: socket });

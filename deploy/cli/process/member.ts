@@ -48,8 +48,10 @@ async function runMember({ config: file, id }: MemberOptions, context: CommandCo
     throw new HotspareError("HS_USAGE", { reason: `${id} is no member of the vault. vault.members has ${ids}` });
   }
   const log = await processLog(parseNodeId(id));
-  const keys = new KeyRing(await waitForFiles(() => readSecret(secret, env), { clock, log }), clock);
-  const networks = await Networks.open(["control"], { tls, under: systemSockets, clock, log, waits: true });
+  const manager = new SystemdNotifier({ env, pid: process.pid, clock, log, status: () => "keeps the vault" });
+  const wait = { clock, log, onFileWait: manager.onFileWait };
+  const keys = new KeyRing(await waitForFiles(() => readSecret(secret, env), wait), clock);
+  const networks = await Networks.open(["control"], { tls, under: systemSockets, waits: true, ...wait });
   const unlock = lockDataFolder(own.folder);
   const starting = startMember({
     id: own.id,
@@ -71,7 +73,6 @@ async function runMember({ config: file, id }: MemberOptions, context: CommandCo
     watchSecret({ source: secret, keys, clock, log }),
     watchNetworks(networks, { control: own.address }),
   ];
-  const manager = new SystemdNotifier({ env, pid: process.pid, clock, log, status: () => "keeps the vault" });
   const stopSignal = nextStopSignal();
   announce();
   manager.ready();
