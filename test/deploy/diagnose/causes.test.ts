@@ -314,6 +314,13 @@ test("the doctor's first cure gives a host that can take over, if each host lack
   expect([second?.level, second?.cause]).toEqual(["warning", null]);
 });
 
+test("a primary that has lost its copy gets no switchover as its cure, since that may have no target", () => {
+  const lost = report({ host: "host-a" }, { serving: true, alarm: "HS_DATA_UNSUITABLE: gone" });
+  const findings = diagnose(facts({ hosts: [{ ...primary, report: lost }, standby] }));
+  const finding = findings.find(({ text }) => text.startsWith("host-a still serves main, but has lost its copy"));
+  expect(finding?.mend).toMatch(/mend a standby if none can take over\. .*during maintenance run hotspare switchover/);
+});
+
 test("a host that was deposed in several pools is one cause, with one cure", () => {
   const pools = ["main", "shop"].map((id, epoch) => pool({ pool: id, unfit: `fenced: deposed in epoch ${epoch}` }));
   const config = { ...facts().config, pools: ["main", "shop"].map((id) => ({ ...facts().config.pools[0]!, id })) };

@@ -15,7 +15,7 @@ export function copyFindings(facts: DoctorFacts): readonly FindingLine[] {
       passingError(
         SUBJECT,
         `${host.id} still serves ${pools.join(", ")}, but has lost its copy: ${first.alarm}`,
-        `no acknowledged write is lost. The host hands over by itself if another one can take over, and no maintenance is on. Otherwise run hotspare switchover --pool ${first.pool}, or do what the message says`,
+        `no acknowledged write is lost. Do what the message says, and mend a standby if none can take over. The host then hands over by itself; during maintenance run hotspare switchover --pool ${first.pool}`,
       ),
     ];
   });
