@@ -63,7 +63,7 @@ export class SourceFile {
     const names = this.database.prepare("select name from sqlite_schema where type = 'table'").all();
     const mayBeCopy = isLogged && !names.some(({ name }) => isSystemName(String(name)));
     this.caution = mayBeCopy
-      ? `The file is in WAL mode. A copy by .backup is complete. If another one lacks its newest rows, ${this.#leftBehind()}`
+      ? `The file is in WAL mode. The original is complete, and so is a copy by .backup. If another copy lacks its newest rows, ${this.#leftBehind()}`
       : null;
   }
 
