@@ -71,9 +71,7 @@ export class AppWorkers {
     const { module } = this.#options;
     // A standby starts no worker, so nobody would miss the file before a takeover.
     this.#hasModule ||= mayRead(module);
-    const isMended = ({ isRunning, problem }: AppWorkerSlot): boolean =>
-      isRunning && problem?.includes(`${module} does not exist`) === true && existsSync(module);
-    const problem = this.#slots.find((slot) => slot.problem !== null && !isMended(slot))?.problem ?? undefined;
+    const problem = this.#slots.find((slot) => slot.problem !== null)?.problem ?? undefined;
     if (problem === undefined && this.#hasModule) return null;
     const missing = `is missing on this machine${existsSync(module) ? " for the user of the host, who may not read it" : ""}`;
     const text = problem === undefined ? missing : `ends again and again: ${problem}`;

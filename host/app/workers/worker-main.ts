@@ -80,6 +80,7 @@ async function run({
   process.on("message", (message: Exclude<ToAppWorker, { type: "start" }>) => client.hear(message));
   const stopped = new Promise((resolve) => client.signal.addEventListener("abort", resolve));
   const worker = await load(module).catch(endPlainly);
+  sendNotice({ type: "loaded" });
   const options: AppWorkerOptions = {
     pool: client,
     reach: (lsn) => client.reach(lsn),

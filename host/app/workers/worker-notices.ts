@@ -14,6 +14,8 @@ export type WorkerNotice =
   | ({ readonly type: "failed" } & JobFailure)
   | ({ readonly type: "unknown" } & UnknownJob)
   | ({ readonly type: "missing" | "object" } & ValuesNotice)
+  /** The process has imported the module of the worker. */
+  | { readonly type: "loaded" }
   /** The function of the worker has returned without starting the jobs that its module defines. */
   | { readonly type: "idle"; readonly module: string }
   | { readonly type: "busy"; readonly place: string | null; readonly reason: string }

@@ -189,6 +189,7 @@ const NOTICE = new MessageSchema(
       statement: Type.String(),
       reason: Type.String(),
     }),
+    Type.Object({ type: Type.Literal("loaded") }),
     Type.Object({ type: Type.Literal("idle"), module: Type.String() }),
     Type.Object({ type: Type.Literal("misread"), place: Type.String(), reason: Type.String() }),
     Type.Object({ type: Type.Literal("busy"), place: textOrNull, reason: Type.String() }),

@@ -76,6 +76,10 @@ export class AppWorkerSlot {
   #culprit: LastEnd | null = null;
   /** Why the last process ended unexpectedly. */
   #lastEnd = "";
+  /** Whether the present process has imported the module. */
+  #isLoaded = false;
+  /** Whether the last process that ended unexpectedly had not come so far. */
+  #couldNotLoad = false;
 
   constructor(options: AppWorkerSlotOptions) {
     this.#options = options;
@@ -89,6 +93,8 @@ export class AppWorkerSlot {
 
   /** Why its processes end again and again; `null`: they do not. */
   get problem(): string | null {
+    // An operator who has mended the file should not have to wait until the process has lived long.
+    if (this.#couldNotLoad && this.#isLoaded) return null;
     return this.#isWanted && this.#backoff.isFailing(this.isRunning) ? this.#lastEnd : null;
   }
 
@@ -132,6 +138,7 @@ export class AppWorkerSlot {
     this.#backoff.started();
     this.#isEnding = false;
     this.#isAsked = false;
+    this.#isLoaded = false;
     this.#gone = Promise.withResolvers();
     // The new process knows nothing yet.
     this.#changed.addAll();
@@ -167,6 +174,10 @@ export class AppWorkerSlot {
   }
 
   async #onNotice(from: AppWorkerProcess, notice: WorkerNotice): Promise<void> {
+    if (notice.type === "loaded") {
+      this.#isLoaded ||= from === this.#process;
+      return;
+    }
     if ("statement" in notice) {
       const { place, statement, reason } = notice;
       return this.#log.warn({ place, statement, reason }, notice.type === "missing" ? VALUES_MISSING : OBJECT_IN_TEXT);
@@ -231,6 +242,7 @@ export class AppWorkerSlot {
     const restartMs = this.#backoff.ended();
     const because = this.#error.text === null ? reason : `${reason}: ${this.#error.text}`;
     this.#lastEnd = because;
+    this.#couldNotLoad = !this.#isLoaded;
     this.#log.error({ reason: because, restartMs }, "a worker of the application ended unexpectedly");
     this.#restart = clock.after(restartMs, () => {
       onRestart();

@@ -181,11 +181,14 @@ it("a worker ends when its host stands still, because another host may serve by 
     silenceMs: 3000,
     lastEnd: null,
   };
+  const notices: unknown[] = [];
   const how = await new Promise<string>((onEnded) => {
     const nothing = (): void => undefined;
     const onOutput = (line: string): unknown => printed.push(line);
-    startWorker({ plan, unsetEnv: [], clock: standsStill, onMessage: nothing, onNotice: nothing, onOutput, onEnded });
+    const onNotice = (notice: unknown): unknown => notices.push(notice);
+    startWorker({ plan, unsetEnv: [], clock: standsStill, onMessage: nothing, onNotice, onOutput, onEnded });
   });
+  expect(notices).toContainEqual({ type: "loaded" });
   expect(how).toMatch(
     /^it was killed by SIGKILL: it ends itself when its host stands still, which this one did for \d+ s$/,
   );

@@ -34,6 +34,10 @@ class FakeProcess implements AppWorkerProcess {
     this.#options.onOutput(line);
   }
 
+  load(): void {
+    this.#options.onNotice({ type: "loaded" });
+  }
+
   end(): void {
     this.#options.onEnded("it ended");
   }
@@ -183,16 +187,32 @@ describe("a worker that ends by itself", () => {
     expect(all.problem).toBeNull();
   });
 
-  it("is no longer reported as missing when it runs with a file that has come", async () => {
+  it.for([`Error: the worker ${import.meta.filename} does not exist`, "Error: EACCES", "SyntaxError: Unexpected ;"])(
+    "is no longer reported with %s when it has loaded its mended file",
+    async (error) => {
+      const all = workers();
+      all.start();
+      for (const restartMs of [100, 200]) {
+        last().print(error);
+        last().end();
+        await clock.pass(restartMs);
+      }
+      expect(all.problem).toContain(error);
+      last().load();
+      expect(all.problem).toBeNull();
+    },
+  );
+
+  it("stays reported if it loads its file each time, and ends later", async () => {
     const all = workers();
     all.start();
     for (const restartMs of [100, 200]) {
-      last().print(`Error: the worker ${import.meta.filename} does not exist. Correct it`);
+      last().load();
       last().end();
-      if (restartMs === 200) expect(all.problem).toContain("does not exist");
       await clock.pass(restartMs);
     }
-    expect(all.problem).toBeNull();
+    last().load();
+    expect(all.problem).toContain("ends again and again");
   });
 
   it("is reported with the reason when its memory ran out", async () => {
