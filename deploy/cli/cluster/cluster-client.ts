@@ -100,10 +100,13 @@ export class ClusterClient {
     this.#client.close();
   }
 
-  /** Asks all hosts for their state: first those in the file, then any others that they report. Never throws. */
-  async snapshot({ without }: { readonly without?: NodeId } = {}): Promise<ClusterSnapshot> {
-    const known = await this.#askHosts(this.#file.hosts.filter(({ id }) => id !== without));
-    const others = this.config.hosts.filter(({ id }) => id !== without && !known.some(({ host }) => host.id === id));
+  /**
+   * Asks all hosts for their state: first those in the file, then any others that they report. Never throws.
+   * @param asks selects hosts. A machine that is off delays the result by seconds, which spoils the measurement of a pause.
+   */
+  async snapshot(asks: (host: NodeId) => boolean = () => true): Promise<ClusterSnapshot> {
+    const known = await this.#askHosts(this.#file.hosts.filter(({ id }) => asks(id)));
+    const others = this.config.hosts.filter(({ id }) => asks(id) && !known.some(({ host }) => host.id === id));
     return { hosts: [...known, ...(await this.#askHosts(others))], decisions: this.#decisions };
   }
 

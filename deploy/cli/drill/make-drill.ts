@@ -99,7 +99,11 @@ async function standStill({ host, snapshot, pools }: SafeDrill, options: DrillOp
   const node = { id: host.id, address: host.control };
   await client.send("stand-still", node, { bootId, forMs: STILL_MS, cause }, MESSAGE_MS);
   const beganMs = clock.monotonicMs() + ANSWER_MS;
-  const others = { clock, config, snapshot: () => client.snapshot({ without: host.id }) };
+  // A drill begins only if every host that does not answer is offline.
+  const unasked = [host.id, ...snapshot.hosts.flatMap((reply) => (reply.report === null ? [reply.host.id] : []))];
+  const look: ClusterClient["snapshot"] = (asks) =>
+    client.snapshot((id) => !unasked.includes(id) && (asks?.(id) ?? true));
+  const others = { clock, config, snapshot: look };
   const served = new Map<PoolId, Promise<Move>>();
   const answered = async (pool: PoolId, term: { readonly owner: NodeId; readonly epoch: number }): Promise<Move> => {
     const { failure } = await awaitProgram(others, pool, term);

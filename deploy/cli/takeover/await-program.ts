@@ -42,7 +42,10 @@ export async function awaitProgram(
   let [said, problem]: [string, string | null] = ["", null];
   let oldFailures: number | null = null;
   for (;;) {
-    const snapshot = await link.snapshot();
+    // A deposed host may not know it, so after a while the others are asked in any case.
+    const isEarly = clock.monotonicMs() - beganMs < config.takeover.timeoutMs;
+    const own = isEarly ? await link.snapshot((id) => id === term.owner) : null;
+    const snapshot = own !== null && findServing(own, pool) !== null ? own : await link.snapshot();
     const look = programAt(snapshot, pool, term, oldFailures);
     const failures = failureCount(poolEntryAt(snapshot, term.owner, pool));
     oldFailures ??= failures;

@@ -133,7 +133,7 @@ export async function moveToNext(
   if (
     dryRun ||
     !ignoresEntries(report.version) ||
-    !isInDoubt(poolEntryAt(await link.snapshot(), answer.successor, pool))
+    !isInDoubt(poolEntryAt(await link.snapshot((id) => id === answer.successor), answer.successor, pool))
   )
     return { from: host.id, answer };
   const { fence, change } = await awaitWork(link, { pool, epoch }, clock.monotonicMs());

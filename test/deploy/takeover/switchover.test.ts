@@ -325,6 +325,18 @@ describe("switchover of a pool that runs a server", () => {
     expect([code, out, answers]).toEqual([0, expect.stringContaining("host-b serves pool main in epoch 2"), true]);
   });
 
+  test("does not add the wait for a machine that is off to the pause of the writes", async () => {
+    const askedSince: string[] = [];
+    nodes.handedOver = () => {
+      starts();
+      nodes.reported = (host) => {
+        if (askedSince.push(host) === 3) starts({ program: { state: "answers" } });
+      };
+    };
+    expect((await switchover("--to", "host-b")).code).toBe(0);
+    expect(askedSince).toEqual(["host-b", "host-b", "host-b", "host-b"]);
+  });
+
   test.each([
     [
       "another host serves because the server failed there",
