@@ -2,7 +2,7 @@
  * Loads an application: `spaces`, the absolute path of a module (`.ts` runs directly), or a package's name. Reports its
  * errors before the host takes over any pool.
  */
-import { existsSync, statSync, writeSync } from "node:fs";
+import { existsSync, realpathSync, statSync, writeSync } from "node:fs";
 import { access } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { dirname, isAbsolute, join } from "node:path";
@@ -32,6 +32,8 @@ const NO_ACCESS =
   "the host may not enter one of its folders. The shipped unit also hides /home and /root; docs/install.md says where an application goes";
 const NO_PLUGIN =
   "it has no default export that is a function. Export a Fastify plugin: export default async function (app, { pool }) { … }. A server that listens by itself belongs into `run` (--run), not `app`";
+const NO_ABSOLUTE_WORKER =
+  'its worker is no absolute path, nor a URL. Write new URL("./jobs.js", import.meta.url), or in CommonJS require.resolve("./jobs.js")';
 const DURING_STOP =
   " while the host was stopping, which cuts its handover and its requests short. Remove that handler of the signal, and clean up in the hook onClose";
 const OTHER_FRAMEWORK =
@@ -136,7 +138,10 @@ export function checkApp(name: string, found: unknown): LoadedApp {
 function workerPath(name: string, worker: unknown): string {
   if (worker instanceof URL && worker.protocol === "file:") return fileURLToPath(worker);
   if (typeof worker === "string" && isAbsolute(worker)) return worker;
-  throw invalid(name, 'its worker is no absolute path, nor a URL such as new URL("./worker.ts", import.meta.url)');
+  if (!isAbsolute(name)) throw invalid(name, NO_ABSOLUTE_WORKER);
+  // A deployment may point a link at the next release, and workers must go on with the code of their host.
+  if (typeof worker === "string" && worker !== "") return join(dirname(realpathSync(name)), worker);
+  throw invalid(name, 'its worker is no path such as "./jobs.js", nor a URL of a file');
 }
 
 const SHOWN_LETTERS = 40;

@@ -1,5 +1,5 @@
 import { execFile } from "node:child_process";
-import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -150,6 +150,18 @@ describe("loading an application", () => {
   it("finds its worker beside it", async () => {
     const path = file("app.mjs", 'export const worker = new URL("./w.mjs", import.meta.url); export default () => {};');
     expect((await loadApp(path, folder)).worker).toBe(join(folder, "w.mjs"));
+  });
+
+  it("finds a worker at a relative path, as CommonJS names it, in the release that it has loaded", async () => {
+    file("release-1/app.cjs", 'module.exports = () => {}; module.exports.worker = "./jobs.cjs";');
+    symlinkSync("release-1", join(folder, "current"));
+    expect((await loadApp(join(folder, "current/app.cjs"), "/")).worker).toBe(join(folder, "release-1/jobs.cjs"));
+  });
+
+  it("names both absolute forms of a worker if it does not know the file of the application", () => {
+    expect(() => checkApp("given to serve()", { default: () => undefined, worker: "./jobs.js" })).toThrow(
+      /import\.meta\.url.*require\.resolve/,
+    );
   });
 
   it("takes what a project of `npm init` holds: CommonJS, its compiled form, and TypeScript with import and export", async () => {
@@ -310,9 +322,9 @@ exports.schema = ${text};\nexports.default = () => {};`,
       /entry 2 .* an earlier entry has/,
     ],
     [
-      "a worker at a relative path",
-      'export default () => {}; export const worker = "./worker.ts";',
-      /worker is no absolute path, nor a URL/,
+      "a worker that is a function",
+      "export default () => {}; export const worker = () => {};",
+      /its worker is no path such as "\.\/jobs\.js", nor a URL/,
     ],
   ] as const;
   for (const [index, [name, text, reason]] of wrong.entries()) {
