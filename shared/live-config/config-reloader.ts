@@ -36,6 +36,8 @@ const CANNOT_RESTART = "this node would not start again with the changed configu
 const POLL_MS = 2000;
 /** A copy over a slow network may pause in the middle, and half a file can be valid. */
 const SETTLED_MS = 500;
+/** A node has read a changed file after this time, also if the system reports no changes. */
+export const READ_WITHIN_MS = POLL_MS + 2 * SETTLED_MS;
 
 export class ConfigReloader {
   readonly #options: ConfigReloaderOptions;

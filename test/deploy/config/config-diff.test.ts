@@ -1,7 +1,7 @@
 /** Compares each node's configuration with the file, and reports nodes that do not answer. */
 import Fastify, { type FastifyInstance } from "fastify";
 import type { AddressInfo } from "node:net";
-import { writeFileSync } from "node:fs";
+import { statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { configurationAnswer } from "../../../shared/live-config/configuration-answer.ts";
@@ -55,6 +55,7 @@ ${more}health: { interval: 250ms }
 pools: [{ id: main, run: ./server, data: ./notes }]
 `;
   writeFileSync(file, text);
+  utimesSync(file, 0, 0);
 }
 
 const HOST_B = '  - { id: host-b, listen: "127.0.0.1:61003", control: "127.0.0.1:9", data: ./data-b }\n';
@@ -77,6 +78,22 @@ it("config diff calls nodes that run with the file alike, and no answer contains
   expect(
     JSON.stringify(configurationAnswer({ config: loadConfig(file, {}), problem: null, pendingRestart: [] })),
   ).not.toContain(SECRET);
+});
+
+it("config diff gives nodes time to read a file that has just changed", async () => {
+  await cluster();
+  const old = parseConfigText(text, file, {});
+  let asked = 0;
+  standings["host-a"] = {
+    get config() {
+      return (asked += 1) === 1 ? old : loadConfig(file, {});
+    },
+  };
+  writeFileSync(file, text.replace("250ms", "500ms"));
+  // The file is new, however slow this machine is.
+  const clock = { ...systemClock, wallMs: () => statSync(file).mtimeMs };
+  const { code, out } = await hotspare(["config", "diff", "--config", file], { clock });
+  expect([code, out]).toEqual([0, "host-a: same as the file\nproxy-1: same as the file"]);
 });
 
 it("config diff calls no copy odd if nodes only wait for a restart", async () => {
