@@ -162,7 +162,7 @@ export const ERRORS = {
   HS_REQUEST_INVALID: row("Invalid request: {reason}", 400, "final", 65),
 
   HS_WRITE_ASYNC: row(
-    "The function passed to write or read returned a promise, or a reply. It must be synchronous: await everything else before the call, and answer after it",
+    "The function passed to write or read returned a promise, or a reply. It must be synchronous: await everything else before the call, and answer after it. Remove `async` from it, and from each helper that takes `db`",
     500,
     "final",
   ),

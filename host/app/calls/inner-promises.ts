@@ -7,8 +7,8 @@ import { promiseHooks } from "node:v8";
 import { HotspareError } from "../../../shared/errors.ts";
 
 const UNFINISHED =
-  "The function passed to write or read started a promise that has failed or not ended, as with forEach(async …) or then. " +
-  "Use a `for` loop without async, and await everything else before the call";
+  "The function passed to write or read started a promise that has failed or not ended, as with forEach(async …), then or reply.send. " +
+  "Use a `for` loop without async, await everything else before the call, and answer after it";
 const THROWN =
   "An async function has thrown inside the function passed to write, so the write is undone. " +
   "Remove `async` from it, or await it outside of the write";

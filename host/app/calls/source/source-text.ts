@@ -45,8 +45,19 @@ function codeAt(place: string): { readonly bare: string; readonly at: number } {
   const source = sourceAt(place);
   if (line === undefined || column === undefined || source.length > MAX_LETTERS) return { bare: "", at: 0 };
   const at = source.split("\n", line - 1).reduce((sum, text) => sum + text.length + 1, column - 1);
-  return { bare: source.replaceAll(TEXT_OR_COMMENT, (text) => " ".repeat(text.length)), at };
+  return { bare: source.replaceAll(TEXT_OR_COMMENT, blank), at };
 }
+
+const blank = (text: string): string => " ".repeat(text.length);
+const SUBSTITUTION = /(?<!\\)(\$\{[^{}`]*\})/;
+
+/** Replaces texts and comments by spaces, but keeps each `${…}` of a template. */
+export const withSubstitutions = (source: string): string =>
+  source.replaceAll(TEXT_OR_COMMENT, (text) =>
+    (text.startsWith("`") ? text.split(SUBSTITUTION) : [text])
+      .map((part, at) => (at % 2 === 0 ? blank(part) : part.replaceAll(TEXT_OR_COMMENT, blank)))
+      .join(""),
+  );
 
 export const bareCode = (file: string): string => codeAt(`${file}:1:1`).bare;
 

@@ -5,11 +5,13 @@
 import { calledMethods } from "./async-methods.ts";
 import { importedNames, type CalledName } from "./imported-functions.ts";
 import type { MissedValue } from "./missed-value.ts";
-import { aroundCall, bareCode, sourceAt, upToEnd } from "./source-text.ts";
+import { aroundCall, bareCode, sourceAt, upToEnd, withSubstitutions } from "./source-text.ts";
 
 const ASYNC = /\basync function (\w+)|\bconst (\w+)\s*=\s*async\b/g;
 const ARGUMENTS = String.raw`\((?:[^()]|\([^()]*\))*\)`;
 const FIELD = String.raw`\??\.(?!then\b|catch\b|finally\b)\w`;
+/** What stands before a value that is tested, spread or made into text. */
+const TAKEN = String.raw`(?:\bif ?\(!?|\.\.\.|\$\{|\bJSON\.stringify\()`;
 
 /** The beginning of a hook, of a decorator, or of a function with a name that takes the request. */
 const HOOK = /\.(?:addHook|decorate)(?=\()|\b(?:function \w+|const \w+\s*=\s*(?:async\s*)?)(?=\((?:req|request)\b)/g;
@@ -55,17 +57,18 @@ function misuseFinder(place: string, code: string): (part: Part) => MissedValue 
   }));
   const known = [...own, ...imported, ...calledMethods(file, code)];
   const cleared = new Set<CalledName>();
+  const source = sourceAt(file);
   return (part) => {
+    const text = withSubstitutions(source.slice(part.at, part.at + part.text.length));
     for (const called of known) {
       const { name, isAsync } = called;
-      if (cleared.has(called) || !part.text.includes(`${name}(`)) continue;
-      const at = misusedAt(name, part.text) ?? keptInRequestAt(name, part.text, code);
+      if (cleared.has(called) || !text.includes(`${name}(`)) continue;
+      const at = misusedAt(name, text) ?? keptInRequestAt(name, text, code);
       if (at === null) continue;
       if (isAsync()) {
-        const line = sourceAt(file)
-          .slice(0, part.at + at)
-          .split("\n").length;
-        return { place: `${file}:${line}`, reason: `${name}(…) returns a promise. Write \`await\` before it` };
+        const line = source.slice(0, part.at + at).split("\n").length;
+        const cure = isInPoolCall(text, at) ? NOT_ASYNC : "Write `await` before it";
+        return { place: `${file}:${line}`, reason: `${name}(…) returns a promise. ${cure}` };
       }
       cleared.add(called);
     }
@@ -73,9 +76,16 @@ function misuseFinder(place: string, code: string): (part: Part) => MissedValue 
   };
 }
 
-/** Returns the position of a call whose promise the code tests, or asks for a field. */
+const NOT_ASYNC = "A write or read cannot await it. Remove `async` from it, or await it before pool.write or pool.read";
+
+const isInPoolCall = (code: string, at: number): boolean =>
+  [...code.slice(0, at).matchAll(/\bpool\.(?:write|read)\(/g)].some(
+    ({ index }) => index + upToEnd(code.slice(index), ")").length > at,
+  );
+
+/** Returns the position of a call whose promise the code takes for a value, or asks for a field. */
 function misusedAt(name: string, code: string): number | null {
-  const direct = String.raw`\bif ?\(!?${name}\(|\bconst \{[^{}]*\}\s*=\s*${name}\(|(?<![\w.])${name}${ARGUMENTS}${FIELD}`;
+  const direct = String.raw`${TAKEN}${name}\(|\bconst \{[^{}]*\}\s*=\s*${name}\(|(?<![\w.])${name}${ARGUMENTS}${FIELD}`;
   const kept = code.matchAll(new RegExp(String.raw`\b(?:const|let) (\w+)(?::[^=]+)?\s*=\s*${name}\(`, "g"));
   const found =
     new RegExp(direct).exec(code) ??
@@ -93,6 +103,6 @@ function keptInRequestAt(name: string, code: string, file: string): number | nul
 
 /** Only the first use counts, because a later one may be of another variable with that name. */
 function isMisused(variable: string, code: string): boolean {
-  const first = new RegExp(String.raw`(\bif ?\(!?)?(?<![\w.])${variable}\b(${FIELD})?`).exec(code);
+  const first = new RegExp(String.raw`(?:(${TAKEN})|(?<![\w.]))${variable}\b(${FIELD})?`).exec(code);
   return (first?.[1] ?? first?.[2]) !== undefined;
 }

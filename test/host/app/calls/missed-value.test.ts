@@ -82,6 +82,18 @@ it.each([
   ["const { title } = find(1);", true],
   ["return await find(Number(id)).title;", true],
   ['const book = find(1); return "copy of " + book.title;', true],
+  ["const book = find(1); return `copy of ${book.title}`;", true],
+  ["const book = find(1); return `copy of ${book}`;", true],
+  ["return `copy of ${find(1).title}`;", true],
+  ["return `copy of ${find(1)}`;", true],
+  ["const book = find(1); return { ...book, copies: 2 };", true],
+  ["return { ...find(1), copies: 2 };", true],
+  ["const book = find(1); return JSON.stringify(book);", true],
+  ["return JSON.stringify(find(1), null, 2);", true],
+  ["const book = find(1); return `book.title is ${(await book).title}`;", false],
+  ["const book = find(1); return `${t('book.title')}` + (await book).title;", false],
+  ["const book = find(1); return { ...(await book) };", false],
+  ["const book = find(1); return [...bookmarks, await book];", false],
   ["const book = await find(1); return book.title;", false],
   ["return (await find(1)).title;", false],
   ["const book = find(1); return (await book).title;", false],
@@ -93,6 +105,16 @@ it.each([
   const file = join(folder, `route-${(files += 1)}.js`);
   writeFileSync(file, `async function find() {}\napp.get("/", async () => {\n${line}\n});\nif (find()) other();`);
   expect(unawaitedHelper(`${file}:2:5`)?.place ?? null).toBe(isNamed ? `${file}:3` : null);
+});
+
+it.each([
+  ["await pool.write(request, (db) => { if (find(db)) stop(); });", "Remove `async`"],
+  ["await pool.read(request, (db) => find(db).title);", "Remove `async`"],
+  ["await pool.write(request, add); if (find(db)) stop();", "Write `await`"],
+])("the advice for `%s` is %s", (line, advice) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, `async function find() {}\napp.get("/", async () => {\n${line}\n});`);
+  expect(unawaitedHelper(`${file}:2:5`)?.reason).toContain(advice);
 });
 
 it.each([
