@@ -11,7 +11,9 @@ const ASYNC = /\basync function (\w+)|\bconst (\w+)\s*=\s*async\b/g;
 const ARGUMENTS = String.raw`\((?:[^()]|\([^()]*\))*\)`;
 const FIELD = String.raw`\??\.(?!then\b|catch\b|finally\b)\w`;
 /** What stands before a value that is tested, spread or made into text. */
-const TAKEN = String.raw`(?:\bif ?\(!?|\.\.\.|\$\{|\bJSON\.stringify\()`;
+const TAKEN = String.raw`(?:\bif ?\((?:(?:[^()]|\([^()]*\))*?(?:&&|\|\|)\s*)??|!|\.\.\.|\$\{|\bJSON\.stringify\()`;
+/** What stands behind a value that is tested. */
+const TESTED = String.raw`\s*(?:\?(?!\.)|&&|\|\|)`;
 
 /** The beginning of a hook, of a decorator, or of a function with a name that takes the request. */
 const HOOK = /\.(?:addHook|decorate)(?=\()|\b(?:function \w+|const \w+\s*=\s*(?:async\s*)?)(?=\((?:req|request)\b)/g;
@@ -85,7 +87,12 @@ const isInPoolCall = (code: string, at: number): boolean =>
 
 /** Returns the position of a call whose promise the code takes for a value, or asks for a field. */
 function misusedAt(name: string, code: string): number | null {
-  const direct = String.raw`${TAKEN}${name}\(|\bconst \{[^{}]*\}\s*=\s*${name}\(|(?<![\w.])${name}${ARGUMENTS}${FIELD}`;
+  const direct = [
+    String.raw`${TAKEN}${name}\(`,
+    String.raw`\bconst \{[^{}]*\}\s*=\s*${name}\(`,
+    String.raw`(?<![\w.])${name}${ARGUMENTS}${FIELD}`,
+    String.raw`(?<![\w.]|\bawait )${name}${ARGUMENTS}${TESTED}`,
+  ].join("|");
   const kept = code.matchAll(new RegExp(String.raw`\b(?:const|let) (\w+)(?::[^=]+)?\s*=\s*${name}\(`, "g"));
   const found =
     new RegExp(direct).exec(code) ??
@@ -103,6 +110,8 @@ function keptInRequestAt(name: string, code: string, file: string): number | nul
 
 /** Only the first use counts, because a later one may be of another variable with that name. */
 function isMisused(variable: string, code: string): boolean {
-  const first = new RegExp(String.raw`(?:(${TAKEN})|(?<![\w.]))${variable}\b(${FIELD})?`).exec(code);
+  const first = new RegExp(
+    String.raw`(?:(${TAKEN})|(?<![\w.]))${variable}\b(${FIELD}|(?<!\bawait \w+)${TESTED})?`,
+  ).exec(code);
   return (first?.[1] ?? first?.[2]) !== undefined;
 }
