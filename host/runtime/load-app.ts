@@ -45,6 +45,8 @@ const OTHER_FRAMEWORK =
  */
 export async function loadApp(name: string, folder: string): Promise<LoadedApp> {
   if (name === "spaces") return checkApp(name, { default: spaces, schema, newestLsn } satisfies AppModule);
+  // A deployment may point a link at the next release at any time, and workers must run the code of their host.
+  const release = isAbsolute(name) && existsSync(name) ? dirname(realpathSync(name)) : null;
   let found: unknown;
   const topLevel = new TopLevel();
   // First, because another listener may replace the process.
@@ -61,7 +63,7 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
     );
     throw new HotspareError("HS_APP_INVALID", { app: name, reason }, { cause: error });
   }
-  const app = { ...checkApp(name, found), topLevel };
+  const app = { ...checkApp(name, found, release), topLevel };
   if (!isAbsolute(name)) return app;
   return { ...app, code: loadedCode([name, ...(app.worker === undefined ? [] : [app.worker])]) };
 }
@@ -112,8 +114,11 @@ function changedLately(name: string, folder: string, clock: Clock): boolean {
   return Math.abs(clock.wallMs() - Math.max(...changes)) < COPYING_MS;
 }
 
-/** @throws {HotspareError} HS_APP_INVALID if the module is not an application */
-export function checkApp(name: string, found: unknown): LoadedApp {
+/**
+ * @param folder where a relative path of the worker begins; `null`: the file of the application is not known.
+ * @throws {HotspareError} HS_APP_INVALID if the module is not an application
+ */
+export function checkApp(name: string, found: unknown, folder: string | null = null): LoadedApp {
   const { default: plugin, schema = [], newestLsn, worker } = (found ?? {}) as Partial<AppModule>;
   if (typeof plugin !== "function") throw invalid(name, NO_PLUGIN);
   // An application of Express or Connect is a function, too.
@@ -131,16 +136,15 @@ export function checkApp(name: string, found: unknown): LoadedApp {
     if (wrong) throw invalid(name, `entry ${index + 1} of its schema ${wrong}${placesText(entry, schema)}`);
     ids.add((entry as { id: string }).id);
   }
-  const path = worker === undefined ? undefined : workerPath(name, worker);
+  const path = worker === undefined ? undefined : workerPath(name, worker, folder);
   return { name, register, schema, ...(newestLsn !== undefined && { newestLsn }), ...(path && { worker: path }) };
 }
 
-function workerPath(name: string, worker: unknown): string {
+function workerPath(name: string, worker: unknown, folder: string | null): string {
   if (worker instanceof URL && worker.protocol === "file:") return fileURLToPath(worker);
   if (typeof worker === "string" && isAbsolute(worker)) return worker;
-  if (!isAbsolute(name)) throw invalid(name, NO_ABSOLUTE_WORKER);
-  // A deployment may point a link at the next release, and workers must go on with the code of their host.
-  if (typeof worker === "string" && worker !== "") return join(dirname(realpathSync(name)), worker);
+  if (folder === null) throw invalid(name, NO_ABSOLUTE_WORKER);
+  if (typeof worker === "string" && worker !== "") return join(folder, worker);
   throw invalid(name, 'its worker is no path such as "./jobs.js", nor a URL of a file');
 }
 

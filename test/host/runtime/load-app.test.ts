@@ -158,6 +158,15 @@ describe("loading an application", () => {
     expect((await loadApp(join(folder, "current/app.cjs"), "/")).worker).toBe(join(folder, "release-1/jobs.cjs"));
   });
 
+  it("keeps the worker of its release if a deployment moves the link while the application loads", async () => {
+    const link = join(folder, "current");
+    const moves = `const fs = require("node:fs"); fs.rmSync(${JSON.stringify(link)}); fs.symlinkSync("release-2", ${JSON.stringify(link)});`;
+    file("release-1/app.cjs", `${moves} module.exports = () => {}; module.exports.worker = "./jobs.cjs";`);
+    file("release-2/app.cjs", "");
+    symlinkSync("release-1", link);
+    expect((await loadApp(join(link, "app.cjs"), "/")).worker).toBe(join(folder, "release-1/jobs.cjs"));
+  });
+
   it("names both absolute forms of a worker if it does not know the file of the application", () => {
     expect(() => checkApp("given to serve()", { default: () => undefined, worker: "./jobs.js" })).toThrow(
       /import\.meta\.url.*require\.resolve/,
