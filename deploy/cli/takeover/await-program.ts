@@ -42,7 +42,8 @@ export async function awaitProgram(
   let [said, problem]: [string, string | null] = ["", null];
   let oldFailures: number | null = null;
   for (;;) {
-    // A deposed host may not know it, so after a while the others are asked in any case.
+    // The command first asks only the new primary, because a silent host would lengthen the measured pause.
+    // Later it asks all hosts, because a deposed primary may still report that it serves.
     const isEarly = clock.monotonicMs() - beganMs < config.takeover.timeoutMs;
     const own = isEarly ? await link.snapshot((id) => id === term.owner) : null;
     const snapshot = own !== null && findServing(own, pool) !== null ? own : await link.snapshot();

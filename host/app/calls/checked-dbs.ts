@@ -270,7 +270,7 @@ export class CheckedDbs {
       return action();
     } catch (error) {
       if (!call.isOver) (call.promises ??= new InnerPromises(false)).failed(error);
-      // Inside another write or read, the application has kept a statement, and no async function is at fault.
+      // If another write or read is running, the application has reused a statement, and no async function is at fault.
       else if (CheckedDbs.present === null && this.#late.size < MAX_STATEMENTS) this.#late.add(String(call.given));
       if (call.isOver) noteError(error, { unhandled: () => this.#tell(call, error), handled: () => undefined });
       throw error;
