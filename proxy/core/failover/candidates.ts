@@ -27,6 +27,8 @@ export interface CandidateRules extends HomeRules {
   readonly offline: readonly NodeId[];
   /** Hosts whose last order failed. */
   readonly excluded: readonly NodeId[];
+  /** The successor that a release names. It takes over by itself, so it need not wait after a restart. */
+  readonly named?: NodeId | null;
   /** Returns the number of other pools that a host has to serve. */
   readonly load: (host: NodeId) => number;
 }
@@ -50,7 +52,8 @@ export function candidates(
     (health) => !rules.excluded.includes(health.host) && isEligible(health, rules, settings),
   );
   const writing = eligible.filter((health) => hasVault(health, settings));
-  const stableAt = ({ backMs }: HostHealth): number => backMs + settings.stableMs;
+  const stableAt = ({ host, backMs }: HostHealth): number =>
+    host === rules.named ? nowMs : backMs + settings.stableMs;
   const ranked = writing.filter((health) => stableAt(health) <= nowMs).sort((a, b) => compare(a, b, rules, settings));
   const unstable = writing.map(stableAt).filter((atMs) => atMs > nowMs);
   // A host that has just started has not tried the vault yet.

@@ -33,7 +33,7 @@ import {
 } from "./pool-view.ts";
 import type { FailoverSettings } from "../health/timing.ts";
 
-export type PoolRules = Omit<CandidateRules, "excluded" | "offline" | "load">;
+export type PoolRules = Omit<CandidateRules, "excluded" | "offline" | "named" | "load">;
 
 export interface FailoverInputs {
   readonly hosts: Hosts;
@@ -300,13 +300,18 @@ const isBetter = (health: HostHealth, { pool, fence, incident }: PoolView): bool
   health.host !== fence?.owner &&
   (incident?.cause !== "clock" || (!isHostQuarantined(health) && !hasProgramFailed(health, pool)));
 
-function candidatesAmong(others: readonly HostHealth[], view: PoolView, inputs: FailoverInputs): Candidates {
+function candidatesAmong(
+  others: readonly HostHealth[],
+  view: PoolView,
+  inputs: FailoverInputs,
+  named: NodeId | null = null,
+): Candidates {
   const { hosts, nowMs, rules, settings, offline, load } = inputs;
   const excluded = view.failedCandidates
     .filter(({ host, bootId }) => hosts.get(host)?.report?.body.bootId === bootId)
     .map(({ host }) => host);
   const waiting = keptBack(others, excluded, view.pool);
-  return candidates(others, { ...rules, excluded: [...excluded, ...waiting], offline, load }, nowMs, settings);
+  return candidates(others, { ...rules, excluded: [...excluded, ...waiting], offline, named, load }, nowMs, settings);
 }
 
 /** A host that is far behind gets an order if no other one can take it. Clients need not wait for it once another one can. */
@@ -319,8 +324,8 @@ function isOvertaken(slow: HostHealth, view: PoolView, inputs: FailoverInputs): 
 function orderBest(view: PoolView, quorum: Quorum, inputs: FailoverInputs): FailoverDecision {
   const { hosts, nowMs, settings } = inputs;
   const others = [...hosts.values()].filter((health) => view.opinion === "lost" || isBetter(health, view));
-  const { ranked, withoutVault, stableMs } = candidatesAmong(others, view, inputs);
   const named = namedSuccessor(view, hosts);
+  const { ranked, withoutVault, stableMs } = candidatesAmong(others, view, inputs, named);
   const best = ranked.find(({ host }) => host === named) ?? ranked[0];
   if (best?.report === undefined || best.report === null) {
     const { ask, failedCandidates } = askMistrusted(view, nowMs, settings);

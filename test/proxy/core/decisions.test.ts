@@ -138,6 +138,12 @@ describe("after a handover by the primary", () => {
     expect(handsOver(new World().atWork()).after(1500).take()).toEqual(["host-c deposes 1"]);
   });
 
+  it("a slow successor that has just restarted, as in an upgrade, gets no rival", () => {
+    const restarted = { ...report(C, { fence: fence(A, 1), slot: 11 }), bootId: "c".repeat(31) + "2" };
+    const world = new World().atWork().after(10).heard(C, restarted);
+    expect(handsOver(world).after(1500).take()).toEqual(["host-c deposes 1"]);
+  });
+
   it("the loss of a successor that has just taken over has a cause of its own", () => {
     const world = handsOver(new World().atWork()).after(1500);
     const cause = (): string | undefined => [...world.state.pools.values()][0]?.incident?.cause;
