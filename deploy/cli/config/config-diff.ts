@@ -1,16 +1,14 @@
 /** `hotspare config diff`: asks every node for its configuration, shows the differences from this file, and says which copy is the odd one. */
-import { statSync } from "node:fs";
 import type { Command } from "commander";
 import { restartCaution } from "../../../proxy/status/node-remarks.ts";
-import { sleep } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
-import { READ_WITHIN_MS } from "../../../shared/live-config/config-reloader.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
+import { askOnceRead } from "../cluster/copies/ask-once-read.ts";
 import { silentHostsFirst } from "../cluster/copies/restart-advice.ts";
 import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/evidence/odd-copy.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
@@ -27,7 +25,12 @@ async function run(written: Config, { config: file, json }: CommandOptions, cont
   refuseOtherCluster(written, context.env);
   // A node that cannot write to its file runs with the pools and nodes that commands have added all the same.
   const config = await currentConfig(written, context);
-  const nodes = await askOnceRead(config, context);
+  const nodes = await askOnceRead(
+    config.file,
+    context.clock,
+    () => askCopies(config, context),
+    (copies) => copies.every(onlyWaits),
+  );
   context.print(json ? JSON.stringify({ file: config.file, hash: config.hash, nodes }) : nodes.map(textOf).join("\n"));
   const differing = nodes.filter((node) => !isAlike(node));
   if (differing.length > 0) {
@@ -42,20 +45,6 @@ async function run(written: Config, { config: file, json }: CommandOptions, cont
     address: address === undefined ? "" : formatAddress(address),
     reason: silent.reason ?? "",
   });
-}
-
-const LOOK_MS = 250;
-
-/** Right after `config set` or a copy, the nodes of this machine still run with the former file. */
-async function askOnceRead(config: Config, context: CommandContext): Promise<readonly NodeCopy[]> {
-  const { clock } = context;
-  const ageMs = Math.abs(clock.wallMs() - (statSync(config.file, { throwIfNoEntry: false })?.mtimeMs ?? 0));
-  const untilMs = clock.monotonicMs() + READ_WITHIN_MS - ageMs;
-  for (; ; await sleep(clock, LOOK_MS)) {
-    const isLast = clock.monotonicMs() >= untilMs;
-    const nodes = await askCopies(config, context);
-    if (isLast || nodes.every(onlyWaits)) return nodes;
-  }
 }
 
 async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: CommandContext) {

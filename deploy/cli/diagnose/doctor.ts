@@ -8,6 +8,7 @@ import type { ExplainedFinding } from "./findings/explained-findings.ts";
 import { findingsText } from "./findings-text.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { Spinner } from "../terminal/spinner.ts";
+import { askOnceRead } from "../cluster/copies/ask-once-read.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
 export function doctorCommand(command: Command, context: CommandContext): void {
@@ -20,7 +21,12 @@ export function doctorCommand(command: Command, context: CommandContext): void {
 async function run(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
   refuseOtherCluster(config, context.env);
   const spinner = new Spinner(context, "checking the cluster");
-  const facts = await gatherFacts(config, context).finally(() => spinner.end());
+  const facts = await askOnceRead(
+    config.file,
+    context.clock,
+    () => gatherFacts(config, context),
+    ({ differences }) => differences.size === 0,
+  ).finally(() => spinner.end());
   const findings = diagnose(facts);
   context.print(json ? JSON.stringify({ cluster: config.cluster, findings }) : findingsText(findings, context.colours));
   refuse(findings);

@@ -54,6 +54,17 @@ test("the doctor finds nothing wrong with a healthy cluster", async () => {
   expect(last).toEqual({ code: 0, errors: [] });
 });
 
+test("the doctor gives nodes time to read a file that has just changed", async () => {
+  const before = readFileSync(nodes.config, "utf8");
+  // The nodes are in time, however slow this machine is.
+  const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() / 20 };
+  for (const text of [`${before}takeover: { timeout: 29s }\n`, before]) {
+    writeFileSync(nodes.config, text);
+    const { out } = await hotspare(["doctor", "--config", nodes.config], { clock, env: process.env });
+    expect(out).toContain("is valid, and so is that of 4 nodes");
+  }
+});
+
 test("a proxy that stops and still has a request gets the cure to wait, before any firewall is blamed", async () => {
   const upload = connect(nodes.proxies.get("proxy-2")?.listen ?? 0, "127.0.0.1").on("error", () => undefined);
   const fields = "Host: a\r\nContent-Type: application/json\r\nContent-Length: 2\r\nExpect: 100-continue";
