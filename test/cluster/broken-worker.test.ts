@@ -3,6 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { expect, test } from "vitest";
+import { systemClock } from "../../shared/system-clock.ts";
+import { hotspare } from "../deploy/console.ts";
 import { MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { Nodes } from "./nodes.ts";
@@ -29,6 +31,24 @@ test("status and doctor name the file and its error, and give no other advice", 
   } finally {
     await nodes.end();
     rmSync(folder, { recursive: true });
+  }
+});
+
+test("switchover warns that the next host lacks the file", async () => {
+  const pools = `pools: [{ id: main, app: ${APP}, workers: { module: ${APP}.gone.mjs } }]`;
+  const nodes = await Nodes.make({ hosts: 2, extra: pools });
+  try {
+    nodes.startAll();
+    await nodes.served();
+    const next = (await nodes.primary()) === "host-a" ? "host-b" : "host-a";
+    await until(async () => (await nodes.report(next))?.workerProblem !== undefined, { everyMs: 200 });
+    for (const flags of [["--dry-run"], []]) {
+      const args = ["switchover", "--to", next, ...flags, "--config", nodes.config];
+      const { code, out, err } = await hotspare(args, { clock: systemClock, env: process.env });
+      expect([code, out + err]).toEqual([0, expect.stringMatching(`${next} reports: .*gone.mjs`)]);
+    }
+  } finally {
+    await nodes.end();
   }
 });
 

@@ -48,7 +48,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const risk = untried && `${successor} may fail at its new schema entries, because ${untried}`;
     const cut = cutEntries(config, order.snapshot, successor, pool);
     const advice = late !== null && order.options.to === undefined ? lateAdvice(pool, successor) : null;
-    const doubts = [late, advice, cut, risk, entry?.shortage && `On ${successor} ${entry.shortage}`].flatMap((text) =>
+    const shortage = entry?.shortage && `On ${successor} ${entry.shortage}`;
+    const doubts = [late, advice, cut, risk, shortage, workerDoubt(order, pool, successor)].flatMap((text) =>
       text ? `${text}. ` : [],
     );
     requireTried(order.snapshot, { pool, to: order.options.to ?? null }, successor);
@@ -94,6 +95,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
   run: async (order) => {
     const { pool, from, answer } = await handOver(order, { dryRun: false });
     const { successor, fence, pauseMs } = answer;
+    const doubt = workerDoubt(order, pool, successor);
+    if (doubt !== null && !order.options.json) order.context.warn(`warning: ${doubt}`);
     const refused = refusedWrites(order.snapshot, pool);
     const writes = refused === null ? `writes waited for ${Math.round(pauseMs)} ms` : mayStillRefuseText(refused);
     return {
@@ -108,6 +111,12 @@ export const switchoverCommand = operationCommand(switchover);
 /** Returns why other hosts come before this one, although it can take over; `null`: its program has not failed there. */
 const failureAt = (order: Order, pool: PoolId, id: string): string | null =>
   failureText(poolEntryAt(order.snapshot, id, pool), "there");
+
+/** Such a host serves requests, so the move goes on, but its jobs may stop. */
+function workerDoubt(order: Order, pool: PoolId, id: string): string | null {
+  const problem = poolEntryAt(order.snapshot, id, pool)?.workerProblem;
+  return problem === undefined ? null : `${id} reports: ${problem}`;
+}
 
 async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly dryRun: boolean }) {
   const { client, snapshot, options, context } = order;
