@@ -29,7 +29,7 @@ import { askRefusals, type Refusals } from "./ask-refusals.ts";
 import type { Difference } from "../cluster/copies/config-differences.ts";
 import type { DoctorFacts, HostFacts, KeyFacts, ProxyFacts, SecretFacts, TlsFacts } from "./findings/evidence/facts.ts";
 import { readOutgoingPorts } from "./outgoing-ports.ts";
-import { readMachine } from "./own-processes.ts";
+import { readMachine, withDiskWaits } from "./own-processes.ts";
 import { missingModules } from "../init/chosen-app.ts";
 import { missingHooks } from "./missing-hooks.ts";
 import { readDisks } from "./read-disks.ts";
@@ -67,7 +67,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   const hashes = [...asked.map(({ report }) => report), ...status.proxies].map((node) => node?.configHash ?? null);
   const differs = hashes.some((hash) => hash !== null && hash !== config.hash);
   const silentNodes = [...refusals].flatMap(([id, { cause }]) => (cause === "silent" ? [id] : []));
-  const machine = readMachine(file, own, new Set(silentNodes));
+  const machine = await withDiskWaits(readMachine(file, own, new Set(silentNodes)), context.clock);
   const [busy, disks, differences] = await Promise.all([
     busyWorkers(file, snapshot, context),
     readDisks(file, own, machine, context.clock),

@@ -1,7 +1,14 @@
 /** Finds the processes that listen at the addresses of nodes on this machine: who runs them, and whether they are stopped. */
 import { availableParallelism, loadavg } from "node:os";
+import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { onlyProcessWith, ownersOf, readListeners, stateOf } from "../cluster/machine/listening-processes.ts";
+import {
+  diskWaitsOf,
+  onlyProcessWith,
+  ownersOf,
+  readListeners,
+  stateOf,
+} from "../cluster/machine/listening-processes.ts";
 import type { MachineFacts, ProcessFacts } from "./findings/evidence/facts.ts";
 
 /** Never throws. @param silent the nodes whose process matters; to find one takes a look at all processes. */
@@ -25,4 +32,18 @@ export function readMachine(
     return { node, uid, pid, state: pid === null ? null : stateOf(pid) };
   });
   return { processes, load: loadavg()[0] ?? 0, cores: availableParallelism() };
+}
+
+/** Each sync is such a wait, so only one that lasts so long counts. */
+const STUCK_MS = 1000;
+
+/** Marks the processes in which a thread is stuck on a disk or share. Takes time only if one waits at the first look. */
+export async function withDiskWaits(machine: MachineFacts, clock: Clock): Promise<MachineFacts> {
+  const mark = async (one: ProcessFacts): Promise<ProcessFacts> => {
+    const before = one.pid === null ? [] : diskWaitsOf(one.pid);
+    if (one.pid === null || before.length === 0) return one;
+    await sleep(clock, STUCK_MS);
+    return diskWaitsOf(one.pid).some((wait) => before.includes(wait)) ? { ...one, waitsForDisk: true } : one;
+  };
+  return { ...machine, processes: await Promise.all(machine.processes.map(mark)) };
 }

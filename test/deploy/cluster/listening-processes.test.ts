@@ -1,8 +1,20 @@
-/** How commands find a proxy whose sockets Linux hides from them. */
-import { spawn } from "node:child_process";
+/** How commands find a node whose sockets Linux hides from them. */
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { onlyProcessWith } from "../../../deploy/cli/cluster/machine/listening-processes.ts";
+import {
+  diskWaitsOf,
+  onlyProcessWith,
+  processAt,
+  stateOf,
+} from "../../../deploy/cli/cluster/machine/listening-processes.ts";
+import { withDiskWaits } from "../../../deploy/cli/diagnose/own-processes.ts";
+import { systemClock } from "../../../shared/system-clock.ts";
+import { temporaryFolder } from "../../shared/config/example-config.ts";
+import { until } from "../../until.ts";
+
+const folder = temporaryFolder();
 
 async function started(...words: readonly string[]): Promise<number | undefined> {
   const child = spawn("/bin/sh", ["-c", "echo; read -r line", ...words]);
@@ -21,4 +33,36 @@ test.skipIf(process.platform !== "linux")("a process is found by its words only 
   // As during a reload.
   await started(...words);
   expect(onlyProcessWith(words, uid)).toBeNull();
+});
+
+/**
+ * Looks like a host that was killed while its disk hangs: the main thread has ended, and another one is in state D. That
+ * needs no disk here, because posix_spawn waits in this state while its child opens a pipe that has no writer.
+ */
+const STUCK = `
+import ctypes, os, socket, sys, threading, time
+server = socket.create_server(("127.0.0.1", 0))
+os.mkfifo(sys.argv[1])
+print(server.getsockname()[1], flush=True)
+def wait():
+    while open("/proc/self/stat").read().split()[2] != "Z": time.sleep(0.01)
+    actions = [(os.POSIX_SPAWN_CLOSE, server.fileno()), (os.POSIX_SPAWN_OPEN, 0, sys.argv[1], os.O_RDONLY, 0)]
+    os.posix_spawn("/bin/true", ["true"], {}, file_actions=actions)
+threading.Thread(target=wait).start()
+ctypes.CDLL(None).pthread_exit(None)
+`;
+
+// Other users than root may not read the descriptors of a process whose main thread has ended.
+const canLook = process.platform === "linux" && process.getuid!() === 0 && spawnSync("python3", ["-V"]).status === 0;
+
+test.skipIf(!canLook)("a process that cannot end is found by its port, and seen to wait for a disk", async () => {
+  const child = spawn("python3", ["-c", STUCK, join(folder, "pipe")], { detached: true });
+  const pid = child.pid!;
+  onTestFinished(() => void process.kill(-pid, "SIGKILL"));
+  const port = Number(String(await once(child.stdout, "data")));
+  await until(() => stateOf(pid) === "Z" && diskWaitsOf(pid).length > 0);
+  await until(() => processAt([port])?.pid === pid);
+  const processes = [pid, (await started())!].map((one) => ({ node: "host-a", uid: 0, pid: one, state: stateOf(one) }));
+  const seen = await withDiskWaits({ processes, load: 0, cores: 1 }, systemClock);
+  expect(seen.processes.map(({ waitsForDisk }) => waitsForDisk)).toEqual([true, undefined]);
 });

@@ -662,6 +662,17 @@ test.each([
   expect(diagnose(overloaded).find(({ text }) => text.includes("is overloaded"))?.mend).toContain(cure);
 });
 
+test("a host that waits for its disk is not blamed on the load that this raises", () => {
+  const refusal = { cause: "silent", reason: "no complete response within 2000 ms" } as const;
+  const processes = [{ node: "host-a", uid: 850, pid: 42, state: "Z", waitsForDisk: true as const }];
+  const machine = { processes, load: 13, cores: 2 };
+  const found = diagnose(facts({ hosts: [{ ...primary, report: null, refusal }, standby], machine }));
+  expect(found.find(({ text }) => text.startsWith("host-a accepts"))).toMatchObject({
+    text: expect.stringContaining("its process 42 waits for a disk"),
+    mend: expect.stringMatching(/^look at dmesg/),
+  });
+});
+
 test("the cure for an application that does not load names the machine", () => {
   const hosts = hostsWith({ alarm: "HS_APP_INVALID: Cannot find package 'ws'" });
   const found = diagnose(facts({ hosts })).find(({ text }) => text.includes("host-b has stopped"));

@@ -35,8 +35,10 @@ function listenerIn(line: string): readonly Listener[] {
 export function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, number> {
   const owners = new Map<string, number>();
   for (const pid of inodes.size === 0 ? [] : allProcesses()) {
-    for (const descriptor of namesIn(`/proc/${pid}/fd`)) {
-      const inode = /^socket:\[(\d+)\]$/.exec(linkOf(`/proc/${pid}/fd/${descriptor}`) ?? "")?.[1];
+    // A killed process keeps its sockets while one thread waits for a disk, and only that thread shows them.
+    const folder = `${(stateOf(pid) === "Z" ? threadsOf(pid).at(-1) : null) ?? `/proc/${pid}`}/fd`;
+    for (const descriptor of namesIn(folder)) {
+      const inode = /^socket:\[(\d+)\]$/.exec(linkOf(`${folder}/${descriptor}`) ?? "")?.[1];
       if (inode !== undefined && inodes.has(inode)) owners.set(inode, pid);
     }
   }
@@ -46,7 +48,10 @@ export function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, numbe
 /** Returns the process that listens on a port, such as `process 4711 (nginx: master process)`; `null`: it is not to be seen. */
 export function holderOf(port: number): string | null {
   const found = processAt([port]);
-  return found && `process ${found.pid} (${found.words.join(" ").slice(0, MAX_COMMAND)})`;
+  return (
+    found &&
+    `process ${found.pid} (${found.words.join(" ").slice(0, MAX_COMMAND) || "it is ending, and may wait for a disk"})`
+  );
 }
 
 /** Returns a process that listens on one of the ports; `null`: none is to be seen. */
@@ -75,6 +80,17 @@ export function onlyProcessWith(words: readonly string[], uid: number): number |
 }
 
 const allProcesses = (): readonly number[] => namesIn("/proc").map(Number).filter(Number.isInteger);
+
+const threadsOf = (pid: number): readonly string[] =>
+  namesIn(`/proc/${pid}/task`).flatMap((id) => (Number(id) === pid ? [] : [`/proc/${pid}/task/${id}`]));
+
+/** Returns a text for each thread that waits for a disk. It stays the same only while that thread does not run. */
+export const diskWaitsOf = (pid: number): readonly string[] =>
+  [`/proc/${pid}`, ...threadsOf(pid)].flatMap((thread) => {
+    const lines = linesIn(`${thread}/status`);
+    const switches = lines.filter((line) => line.includes("ctxt_switches"));
+    return lines.some((line) => line.startsWith("State:\tD")) ? [[thread, ...switches].join(" ")] : [];
+  });
 
 const wordsOf = (pid: number): readonly string[] =>
   (linesIn(`/proc/${pid}/cmdline`)[0] ?? "").split("\0").filter((word) => word !== "");

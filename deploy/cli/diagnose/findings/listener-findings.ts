@@ -248,13 +248,19 @@ const fewerMoves = ({ intervalMs, timeoutMs }: LateNode["health"]): string =>
  * @param machine `null`: the node runs on another one.
  */
 function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, machine: MachineFacts | null): FindingLine {
-  const found = (what: string, mend: string): FindingLine =>
+  const found = (what: string, mend: string, ...more: readonly string[]): FindingLine =>
     passingError(SUBJECT, `${id} accepts connections at ${at} and does not answer: ${what}`, mend, {
-      states: [trouble.node(id)],
+      states: [trouble.node(id), ...more],
     });
-  const { pid = null, state = null } = machine?.processes.find(({ node }) => node === id) ?? {};
+  const { pid = null, state = null, waitsForDisk } = machine?.processes.find(({ node }) => node === id) ?? {};
   const again = `If it still does not answer, restart ${id}`;
   if (isStopped(state)) return found(`its process ${pid} is stopped`, `continue it with kill -CONT ${pid}. ${again}`);
+  if (waitsForDisk)
+    return found(
+      `its process ${pid} waits for a disk or share that hangs, or is very slow`,
+      `look at dmesg, and repair that disk or share. A restart does not help before that. Afterwards start ${id} if it has ended`,
+      trouble.hungDisk(id),
+    );
   // Each process that waits for a disk counts for the load.
   if (state !== "D" && machine !== null && machine.load > BUSY * machine.cores) {
     const load = `${Math.round(machine.load)} on ${machine.cores} ${machine.cores === 1 ? "core" : "cores"}`;

@@ -83,6 +83,8 @@ export interface ProcessFacts {
   readonly pid: number | null;
   /** The letter of `ps`: `T` is stopped. `null`: unknown. */
   readonly state: string | null;
+  /** One of its threads is stuck on a disk or share. Absent: none is, or this command does not know. */
+  readonly waitsForDisk?: true;
 }
 
 export interface MachineFacts {
