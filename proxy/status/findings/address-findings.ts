@@ -9,7 +9,7 @@ import { COMPARE_MACHINES, isRefusing } from "./silent-findings.ts";
 const SUBJECT = "addresses";
 /** A route outlives the failure of the command that has set it. */
 export const STILL_ROUTED =
-  "it probably still leads to the proxy that had it last, which hotspare events names. Clients get through only while that proxy runs";
+  "it probably still leads to the proxy that had it last, if any has had it. hotspare events names that proxy, and clients get through only while it runs";
 const LET_BEATS_PASS = "allow UDP between the gossip addresses of the proxies";
 const OR_SECRET = "If it is allowed, one machine may have an old secret: compare them with hotspare secret show";
 /** Healthy proxies seem silent or down, too, if the fault lies with the machine that asks. */
