@@ -35,7 +35,7 @@ export function forecastMembers(
     return {
       left,
       stops: ["process", "machine"],
-      text: `${votes.length} of ${MEMBERS} members of the vault vote now, and ${MAJORITY} must: writes wait already`,
+      text: membersRemark(members).text,
     };
   const names = left.length === 0 ? "" : ` (${left.join(", ")})`;
   const text = `${left.length} of ${MEMBERS} members of the vault would be left${names}`;

@@ -96,9 +96,12 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     ...members.filter(({ id }) => full.includes(id)).map(fullText),
   ];
   const troubled = { silent, fresh, damaged, replaced, full, isLost: votes.length < MAJORITY };
+  const harm = mayBeCutOff(silent)
+    ? `This is only what ${here} sees. Writes wait unless the primary reaches two that vote`
+    : consequence(votes.length, full.length);
   return {
     isBad: true,
-    text: `${count}: ${reasons.join("; ")}. ${consequence(votes.length, full.length)}`,
+    text: `${count}: ${reasons.join("; ")}. ${harm}`,
     mend: behind.length > 0 ? mendOfBehind(behind, troubled) : mendOf(troubled, here),
   };
 }
@@ -215,11 +218,8 @@ function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, he
     // An empty folder in the place of an intact disk would throw a good copy away.
     const lost = 'Only a disk that is really lost is replaced: see docs/vault.md, "Replacing a disk"';
     const disks = silent.every(isLate) ? "look whether their disks hang (dmesg). If not, " : "";
-    const allSay = (...forms: readonly RegExp[]): boolean =>
-      isLost && silent.length > 1 && silent.every(({ problem }) => forms.some((form) => form.test(problem ?? "")));
-    if (allSay(CONNECTED)) return `their machines accept connections: ${disks}${start}`;
-    // One machine without a way to all others is more likely than several that are gone at once.
-    if (allSay(NO_WAY, LATE))
+    if (allSay(silent, CONNECTED)) return `their machines accept connections: ${disks}${start}`;
+    if (mayBeCutOff(silent))
       return `check the network of ${here} first: none of them can be reached from it. If it works, ${disks}${start}`;
     if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
     const units = silent.map(({ id }) => `hotspare-member@${id}`).join(", or ");
@@ -239,6 +239,13 @@ function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, he
     ? `stop hotspare member --id ${replaced[0]}, empty its folder, start it again, and run hotspare vault replace ${replaced[0]}`
     : `if the old disk of ${id} is only not mounted, mount it: ${AFTER_MOUNT}. If it is lost, run hotspare vault replace ${id}`;
 }
+
+const allSay = (silent: readonly MemberState[], ...forms: readonly RegExp[]): boolean =>
+  silent.length > 1 && silent.every(({ problem }) => forms.some((form) => form.test(problem ?? "")));
+
+/** One machine without a way to all others is more likely than several that are gone at once. */
+const mayBeCutOff = (silent: readonly MemberState[]): boolean =>
+  allSay(silent, NO_WAY, LATE) && !allSay(silent, CONNECTED);
 
 function startOf({ id, problem }: MemberState): string {
   const command = `hotspare member --id ${id}`;

@@ -5,6 +5,7 @@ import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence/facts.ts";
 import { memberFindings, vaultCure, vaultFindings } from "../../../deploy/cli/diagnose/findings/vault-findings.ts";
 import { statusText } from "../../../deploy/cli/diagnose/status-text.ts";
+import { forecastMembers } from "../../../deploy/cli/takeover/members-forecast.ts";
 import { facts, report, withStandby } from "./example-facts.ts";
 
 const member = (id: string, state: MemberState["state"] = "votes", more: Partial<MemberState> = {}): MemberState => ({
@@ -117,6 +118,8 @@ describe("the doctor, about the members of the vault", () => {
     (problem) => {
       const members = [member("host-a"), ...["host-b", "proxy-3"].map((id) => member(id, "silent", { problem }))];
       expect(memberFindings(facts({ members }))[0]?.mend).toMatch(/^check the network of this machine first/);
+      expect(memberFindings(facts({ members }))[0]?.text).toMatch(/only what this machine sees\. Writes wait unless/);
+      expect(forecastMembers(facts().config, members, new Set()).text).toContain("Writes wait unless");
     },
   );
 
