@@ -33,7 +33,7 @@ export function runEntry(connection: SqliteConnection, view: SchemaView, sql: st
   for (;;) {
     const mode: AuthorizerMode = { type: "schema", sql, rest, repeated: "definitions" };
     connection.authorizer.derived = view.derived;
-    const statement = guarded(connection, mode, () => compileFirst(connection, rest));
+    const statement = guarded(connection, mode, () => compileFirst(connection, rest, sql));
     if (statement === null) break;
     rest = rest.slice(statement.sql.length);
     if (statement.repeats) {
@@ -59,7 +59,7 @@ export function runWholeEntry(connection: SqliteConnection, view: SchemaView, sq
   for (;;) {
     const mode: AuthorizerMode = { type: "schema", sql, rest, repeated: "entry" };
     connection.authorizer.derived = view.derived;
-    const statement = guarded(connection, mode, () => compileFirst(connection, rest));
+    const statement = guarded(connection, mode, () => compileFirst(connection, rest, sql));
     if (statement === null) break;
     rest = rest.slice(statement.sql.length);
     if (!statement.repeats) refuseChance(connection, statement.sql);
@@ -92,16 +92,30 @@ interface FirstStatement {
   readonly repeats: boolean;
 }
 
-/** Returns the first statement of a text, or `null` if there is none. SQLite compiles it and reports where it ends. */
-function compileFirst({ database, authorizer }: SqliteConnection, sql: string): FirstStatement | null {
+/** Returns the first statement of the rest of an entry, or `null` if there is none. SQLite compiles it and reports where it ends. */
+function compileFirst({ database, authorizer }: SqliteConnection, rest: string, entry: string): FirstStatement | null {
   try {
-    const { sourceSQL } = database.prepare(sql);
+    const { sourceSQL } = database.prepare(rest);
     refusePlaces(sourceSQL);
     return { sql: sourceSQL, repeats: authorizer.repeats };
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ERR_INVALID_ARG_VALUE") return null;
+    if (error instanceof Error && NOT_SQL.test(error.message)) error.message += whichStatement(rest, entry);
     throw error;
   }
+}
+
+/** Other errors of SQLite name a table or a column. */
+const NOT_SQL = /syntax error$|^incomplete input$|^unrecognized token/;
+const SHOWN_LETTERS = 60;
+
+/** Returns nothing for an entry of one statement. */
+function whichStatement(rest: string, entry: string): string {
+  if (rest === entry && !/;\s*\S/.test(entry)) return "";
+  const statement = rest.replace(BEFORE_STATEMENT, "");
+  const line = entry.slice(0, entry.length - statement.length).split("\n").length;
+  const [start = ""] = statement.slice(0, SHOWN_LETTERS).split("\n");
+  return `, in the statement that begins in line ${line} of its SQL: ${start.trim()}`;
 }
 
 /** SQLite would take NULL, and an entry that has run can never be corrected. */

@@ -282,6 +282,12 @@ describe("the schema refuses", () => {
       /datetime\(\)/,
     ],
     ["a statement that SQLite does not know", "create tabel t (id)", /syntax error/],
+    [
+      "a typo in one of several statements, with its line",
+      "create table t (id integer primary key);\n\n-- Orders\ncreate table o (\n  id integer primary key\n  n text(\n);",
+      /syntax error, in the statement that begins in line 4 of its SQL: create table o \($/,
+    ],
+    ["a typo in the first of several statements", "creat table t (id); select 1", /line 1 of its SQL: creat table t/],
   ];
 
   it.each(refused)("%s", (_, sql, reason) => {
