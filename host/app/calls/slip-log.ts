@@ -21,6 +21,7 @@ import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
 import { unawaitedHelper, unawaitedInHooks } from "./source/unawaited-helper.ts";
 import { applicationFiles } from "../../../shared/runtime/application-files.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
+import { NO_SCHEMA } from "../../store/schema/schema-entries.ts";
 
 export const SLIP_FAILED = "an await or a catch is missing: a call failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
@@ -92,7 +93,7 @@ export class SlipLog {
   /** The author of an application without a schema sees the `create table`, and misses that `export` is absent. */
   explain(error: unknown): void {
     if (!this.#hasSchema && error instanceof Error && /^no such table: \S+$/.test(error.message))
-      error.message += ". The application exports no schema. Write `export const schema`";
+      error.message += `. The application ${NO_SCHEMA}`;
   }
 
   /** `request`: a text for a WebSocket; `null` for a timer or a listener. */

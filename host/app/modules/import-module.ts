@@ -19,11 +19,15 @@ const COMMON_JS = /\bmodule\.exports\b|^exports\.[\w$]+\s*=/m;
 const DOUBTFUL_FORMATS: ReadonlySet<string> = new Set(["", "commonjs", "commonjs-typescript", "typescript"]);
 const BESIDE = ". Put the application below the folder in which Hotspare is installed; see docs/install.md";
 const DENIED = ". The user of the host may not enter a folder on that path: correct its owner or mode";
-const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$/;
+/** Of an ES module, and of one in CommonJS, for which Node.js goes on with other advice. */
+const MISSING_NAME = /does not provide an export named '[A-Z]\w*'$|^Named export '[A-Z]\w*' not found(?!\. If)/;
 const AS_TYPE = ". If that is a type, write `type` before its name in the import";
 const MISSING_MODULE =
   /^(?:Cannot find (?:module|package)|Directory import) '(.+)' (?:is not [\w ]+ )?imported from (\/.+\.[cm]?[jt]s)$/m;
 const MISSING_ATTRIBUTE = /^Module "(.+)" needs an import attribute of "type: json"$/;
+const ONLY_IN_ES = /^(?:Unexpected token 'export'|Cannot use import statement outside a module)$/;
+const MIXED =
+  ". The file also has `module.exports`: use either `import` and `export`, or `require` and `module.exports`";
 const MAX_CHECKED_FILES = 50;
 
 /** The ES modules of users that Node.js loaded last, the newest first. */
@@ -52,9 +56,11 @@ export function explainImport(error: unknown): unknown {
     error.message += `${/[.?]$/.test(error.message) ? "" : "."} An import needs the whole name of its file: ${meant}`;
   if (error instanceof Error && isDenied(error.message)) error.message += DENIED;
   if (error instanceof Error && error.message.startsWith("Cannot find package 'hotspare'")) error.message += BESIDE;
-  if (error instanceof SyntaxError && MISSING_NAME.test(error.message)) error.message += AS_TYPE;
+  if (error instanceof SyntaxError) error.message = error.message.replace(MISSING_NAME, (said) => `${said}${AS_TYPE}`);
   const place = error instanceof SyntaxError ? placeOfSyntaxError(error, loaded) : null;
-  return place === null ? error : new SyntaxError(`${reasonOf(error).trim()} (${place})`, { cause: error });
+  if (place === null) return error;
+  const isMixed = ONLY_IN_ES.test(reasonOf(error)) && COMMON_JS.test(textOf(place.replace(/:\d+$/, "")));
+  return new SyntaxError(`${reasonOf(error).trim()}${isMixed ? MIXED : ""} (${place})`, { cause: error });
 }
 
 /** Node.js calls a file missing also if it may not look for it. */

@@ -31,7 +31,7 @@ export function openWorkers({ app, config, folder, ...options }: OpenWorkersOpti
 }
 
 const NO_WORKER =
-  'the application has jobTables, but no worker. Add: export const worker = new URL("./jobs.ts", import.meta.url), or in CommonJS: module.exports.worker = require.resolve("./jobs.js")';
+  'the application has jobTables, but no worker. Add: export const worker = new URL("./jobs.ts", import.meta.url), or in CommonJS, below module.exports = app: module.exports.worker = require.resolve("./jobs.js")';
 
 /** Clients run the jobs of spaces, and the host itself the schedules of a server. */
 const lacksWorker = ({ name, schema = [] }: OpenWorkersOptions["app"]): boolean =>

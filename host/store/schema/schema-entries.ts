@@ -12,6 +12,10 @@ import type { SqliteConnection } from "../sqlite/connection.ts";
 /** How the id of an entry begins that marks an import which is not finished (`import-mark.ts`). */
 export const IMPORT_MARK = "hotspare-import-unfinished-";
 
+/** An assignment to `module.exports` drops what was exported above it. */
+export const NO_SCHEMA =
+  "exports no schema. Write `export const schema` (in CommonJS `module.exports.schema` below `module.exports = app`)";
+
 /** So much of the hash of a former text can stand for it in `replaces`. */
 const NAME_LETTERS = 12;
 
@@ -117,10 +121,7 @@ function solutionOf(id: string, position: number, entries: readonly SchemaEntry[
   if (id.startsWith("spaces-")) return `the pool belongs to spaces, the default application; ${own}`;
   if (entries[0]?.id.startsWith("spaces-"))
     return "this host runs spaces, the default application. Name the application that has made this pool as its `app` in the configuration, and keep the pool's id";
-  const likely =
-    entries.length === 0
-      ? "it exports no schema. Write `export const schema`"
-      : "restore the entry if it was removed or renamed";
+  const likely = entries.length === 0 ? `it ${NO_SCHEMA}` : "restore the entry if it was removed or renamed";
   return `${likely}, or, if the pool belongs to another application, ${own}`;
 }
 

@@ -190,6 +190,7 @@ it("the log says that an application without a schema lacks the export, if a tab
   await own.fastify.inject("/");
   await own.close();
   expect(JSON.stringify(lines)).toContain("no such table: note. The application exports no schema");
+  expect(JSON.stringify(lines)).toContain("`module.exports.schema` below `module.exports = app`");
 });
 
 it("an async listener that fails is logged, and ends no host", async () => {

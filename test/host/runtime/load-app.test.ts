@@ -91,6 +91,12 @@ describe("loading an application", () => {
     expect(await loadInNode([app])).toEqual([expect.stringMatching(/'Order'.*write `type` before.*typed\.ts:1/)]);
   });
 
+  it("says so, too, for a type of a package in CommonJS, such as fastify", async () => {
+    file("package.cjs", "module.exports = () => {};");
+    const app = file("of-package.ts", 'import { Request } from "./package.cjs"; export default () => {};');
+    expect(await loadInNode([app])).toEqual([expect.stringMatching(/'Request'.*write `type` before.*package\.ts:1/s)]);
+  });
+
   it("names the line of a syntax error that shows only after the types are stripped", async () => {
     file("right.ts", "export const right: number = 1;");
     const apps = ["const value = 2;", "const form = /(a/;", "export { absent };"].map((slip, at) => {
@@ -220,6 +226,12 @@ exports.schema = ${text};\nexports.default = () => {};`,
       await expect(loadApp(path, folder), name).rejects.toThrow(`${name}:2`);
       await expect(loadApp(app, folder), name).rejects.toThrow(`${name}:2`);
     }
+  });
+
+  it("says that a file mixes the two kinds of modules", async () => {
+    const path = file("mixed.js", "export const schema = [];\nmodule.exports = () => {};\n");
+    file("package.json", '{ "type": "commonjs" }');
+    expect(await loadInNode([path])).toEqual([expect.stringMatching(/also has `module.exports`: use .*mixed.js:1/)]);
   });
 
   it("says in which file and line an application throws while it loads", async () => {

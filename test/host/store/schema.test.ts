@@ -106,7 +106,7 @@ describe("the schema's entries", () => {
     const messageFor = (...entries: readonly SchemaEntry[]): string =>
       thrownBy(() => replicas.primary.pendingSchema(entries)).message;
     expect(messageFor()).toContain(
-      "it exports no schema. Write `export const schema`, or, if the pool belongs to another",
+      "it exports no schema. Write `export const schema` (in CommonJS `module.exports.schema` below `module.exports = app`), or, if the pool belongs to another",
     );
     expect(messageFor(B)).toContain(
       "restore the entry if it was removed or renamed, or, if the pool belongs to another",
