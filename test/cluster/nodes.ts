@@ -79,6 +79,7 @@ export interface UnexpectedEnd {
 
 /** A host's report on the pool, from its control listener. */
 export interface HostReport {
+  readonly workerProblem?: string;
   readonly role: string;
   readonly serving: boolean;
   readonly epoch: number;
