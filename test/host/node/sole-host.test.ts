@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync } from "node:fs";
+import { cpSync, linkSync, mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { requireSoleHost } from "../../../host/node/sole-host.ts";
@@ -108,4 +108,15 @@ test.each([
   const options = { vault, directory: "members://test", host, bootId, place: "here", data: directory.path, clock };
   const starting = requireSoleHost({ ...options, onWait: () => undefined }).then(() => "started");
   expect(await starting.catch((error: HotspareError) => error.code)).toBe(expected);
+});
+
+test("a start never empties the note of earlier lives, so a kill during it leaves the old one", async () => {
+  const data = join(directory.path, "data");
+  const [note, link] = [join(data, "boot"), join(data, "link")];
+  mkdirSync(data);
+  await live(data);
+  const before = readFileSync(note, "utf8");
+  linkSync(note, link);
+  await begin(data);
+  expect([readFileSync(link, "utf8"), readFileSync(note, "utf8") === before]).toEqual([before, false]);
 });
