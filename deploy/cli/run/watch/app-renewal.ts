@@ -49,6 +49,8 @@ const SLOW_MS = 10_000;
 
 const WAITS =
   "the code before goes on until a standby is ready with the new one. hotspare status shows why none is yet";
+const OVERTAKEN =
+  "the code before still serves, because files change faster than a standby starts. The new code follows after the last change";
 const NOTICED_MS = 2000;
 const STILL_ENDS = `a host with earlier code has not ended yet, perhaps because of an open response. The new code waits for it, for ${HANDOVER_MS / 1000} s at most`;
 const STILL_SERVES =
@@ -111,12 +113,19 @@ export class AppRenewal {
   }
 
   async #renewWhileChanged(): Promise<void> {
+    const { clock, note } = this.#options;
     this.#isBusy = true;
+    let sinceMs = clock.monotonicMs();
     while (this.#changed !== null) {
-      await sleep(this.#options.clock, CALM_MS);
-      this.#options.note(`${relative(process.cwd(), this.#changed)} has changed: the application starts anew`);
+      if (clock.monotonicMs() - sinceMs >= SLOW_MS) {
+        note(OVERTAKEN);
+        sinceMs = clock.monotonicMs();
+      }
+      await sleep(clock, CALM_MS);
+      note(`${relative(process.cwd(), this.#changed)} has changed: the application starts anew`);
       this.#changed = null;
       await this.#renew();
+      if (!this.#isUnfinished) sinceMs = clock.monotonicMs();
     }
     this.#isBusy = false;
   }

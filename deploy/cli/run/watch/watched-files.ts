@@ -31,6 +31,8 @@ const READ = /\.(?:html|css|svg|json|ya?ml|toml|xml|csv|txt|md|ejs|hbs|njk|pug|m
 /** A package manager writes it when it has installed all packages. */
 const LOCK_FILES = ["package-lock.json", "pnpm-lock.yaml", "yarn.lock"];
 const FOREIGN = new Set(["node_modules", "__pycache__", "venv"]);
+/** npm keeps it in `node_modules`, which people rename before they install anew. */
+const OF_PACKAGES = ".package-lock.json";
 
 /** The folder of each application, and the one in which an existing server starts; empty: there is no code to watch. */
 export function watchedFolders({ file, pools }: Pick<Config, "file" | "pools">): readonly string[] {
@@ -90,7 +92,9 @@ export async function watchFiles(
     watch(folder, {
       ignoreInitial: true,
       ignored: (path, stats) =>
-        isIgnored(path, folder) || (stats?.isFile() === true && !CODE.has(extname(path)) && !READ.test(path)),
+        isIgnored(path, folder) ||
+        (stats?.isDirectory() === true && existsSync(join(path, OF_PACKAGES))) ||
+        (stats?.isFile() === true && !CODE.has(extname(path)) && !READ.test(path)),
     }).on("all", (_, path) => {
       if (CODE.has(extname(path))) (ofServers.includes(folder) ? rewritten : edited)(path);
       else if (READ.test(path) && onlyReads(entries, path)) changed(path);

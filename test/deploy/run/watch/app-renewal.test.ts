@@ -320,3 +320,28 @@ test.each([
   expect(renewed).toEqual([first]);
   for (const one of hosts) Object.assign(one, { pid: null });
 });
+
+test("the user hears that the code before still serves while each save overtakes the start of the standby", async () => {
+  const primary: WatchedHost = { pid: 1, renew: () => true };
+  let nowMs = 0;
+  const notes: string[] = [];
+  const renew = (): boolean => {
+    nowMs += 3000;
+    Object.assign(standby, { pid: nowMs });
+    if (nowMs < 15_000) renewal.changed("app.ts");
+    else setImmediate(() => renewal.ready(standby));
+    return true;
+  };
+  const standby: WatchedHost = { pid: 2, renew };
+  const renewal = new AppRenewal({
+    clock: { ...systemClock, monotonicMs: () => nowMs },
+    hosts: [primary, standby],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => "never",
+    note: (text) => notes.push(text),
+  });
+  renewal.changed("app.ts");
+  await until(() => nowMs >= 15_000);
+  expect(notes.filter((text) => text.includes("the code before still serves"))).toHaveLength(1);
+});

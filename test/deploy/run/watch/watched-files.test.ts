@@ -104,3 +104,17 @@ it.each([".env", "package-lock.json"])("%s counts although it is made after the 
   await until(() => (writeFileSync(join(top, name), "one"), seen.length > 0), { everyMs: 50 });
   expect(new Set(seen)).toEqual(new Set([join(top, name)]));
 });
+
+it("installed packages do not count as code under another name of their folder", async () => {
+  const folder = mkdtempSync(join(root, "renamed-"));
+  const [app, packages] = [join(folder, "app.ts"), join(folder, "node_modules.old")];
+  mkdirSync(packages);
+  for (const name of [".package-lock.json", "index.js"]) writeFileSync(join(packages, name), "");
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, app }));
+  const [file, seen] = [join(root, "hotspare.yaml"), new Set<string>()];
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.add(path), systemClock));
+  for (const path of [join(packages, "index.js"), app]) writeFileSync(path, "1");
+  await until(() => seen.has(app));
+  expect([...seen]).toEqual([app]);
+});
