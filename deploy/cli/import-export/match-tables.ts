@@ -91,7 +91,10 @@ function matchColumns(
   const [first] = missing;
   const fromRowid = hasRowid && missing.length === 1 && first?.pk === 1 ? first : null;
   for (const { name } of missing) {
-    if (name !== fromRowid?.name) problems.push(`column ${table}.${name} of the application is not in the file`);
+    if (name !== fromRowid?.name)
+      problems.push(
+        `column ${table}.${name} of the application is not in the file. Add it with a schema entry after the import`,
+      );
   }
   for (const { name, isGenerated } of found) {
     const has = (isGenerated ? own : stored).some((column) => same(column.name, name));

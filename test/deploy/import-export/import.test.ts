@@ -367,7 +367,7 @@ describe("hotspare import refuses", () => {
       "a column that the file lacks",
       "create table t (id text primary key not null)",
       strict,
-      "column t.n of the application is not in the file",
+      "column t.n of the application is not in the file. Add it with a schema entry after the import",
     ],
     [
       "a table that the application lacks",
