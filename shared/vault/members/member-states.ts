@@ -96,7 +96,7 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     ...members.filter(({ id }) => full.includes(id)).map(fullText),
   ];
   const troubled = { silent, fresh, damaged, replaced, full, isLost: votes.length < MAJORITY };
-  const harm = mayBeCutOff(silent)
+  const harm = areOutOfReach(silent)
     ? `This is only what ${here} sees. Writes wait unless the primary reaches two that vote`
     : consequence(votes.length, full.length);
   return {
@@ -219,7 +219,7 @@ function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, he
     const lost = 'Only a disk that is really lost is replaced: see docs/vault.md, "Replacing a disk"';
     const disks = silent.every(isLate) ? "look whether their disks hang (dmesg). If not, " : "";
     if (allSay(silent, CONNECTED)) return `their machines accept connections: ${disks}${start}`;
-    if (mayBeCutOff(silent))
+    if (areOutOfReach(silent))
       return `check the network of ${here} first: none of them can be reached from it. If it works, ${disks}${start}`;
     if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
     const units = silent.map(({ id }) => `hotspare-member@${id}`).join(", or ");
@@ -244,7 +244,7 @@ const allSay = (silent: readonly MemberState[], ...forms: readonly RegExp[]): bo
   silent.length > 1 && silent.every(({ problem }) => forms.some((form) => form.test(problem ?? "")));
 
 /** One machine without a way to all others is more likely than several that are gone at once. */
-const mayBeCutOff = (silent: readonly MemberState[]): boolean =>
+const areOutOfReach = (silent: readonly MemberState[]): boolean =>
   allSay(silent, NO_WAY, LATE) && !allSay(silent, CONNECTED);
 
 function startOf({ id, problem }: MemberState): string {
