@@ -4,7 +4,6 @@
  * every second, and in a bucket as often as the file says. A host waits for that only if its data folder may be a copy,
  * or has not seen the last life of this id.
  */
-import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
@@ -16,6 +15,7 @@ import { isOnMembers } from "../../shared/vault/members-place.ts";
 import { folderLife } from "../../shared/vault/folder-life.ts";
 import { ONLY_STARTS } from "../../shared/wire/vault-outage.ts";
 import { linesIn } from "../../shared/local-files.ts";
+import { overwriteNote } from "../../shared/live-config/durable-file.ts";
 
 export interface SoleHostOptions {
   readonly vault: Pick<Vault, "get" | "hint">;
@@ -68,9 +68,7 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
   }
   // This host may end before it writes its file in the vault. Then the next one still finds the last life there.
   const lives = [lifeText(bootId, life), ...(isKnown && last !== null ? [last] : [])];
-  // A kill must not leave the file empty, which would cost the next start the wait.
-  writeFileSync(`${file}.new`, lives.map((one) => `${one}\n`).join(""));
-  renameSync(`${file}.new`, file);
+  overwriteNote(file, lives.map((one) => `${one}\n`).join(""));
 }
 
 const lifeText = (bootId: string, life: string): string => `${bootId} ${life}`;

@@ -1,6 +1,6 @@
 /**
  * Writes small local files atomically, also across a power cut: writes a temporary file beside the target, syncs it,
- * and renames it. For the configuration, the secret and certificates; the vault has its own way.
+ * and renames it. For the configuration, the secret and certificates; the vault has its own way. Only `overwriteNote` writes in place.
  */
 import {
   closeSync,
@@ -14,6 +14,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  truncateSync,
   writeFileSync,
   type Stats,
 } from "node:fs";
@@ -159,4 +160,16 @@ export function syncPath(path: string): void {
   } finally {
     closeSync(fd);
   }
+}
+
+/**
+ * Replaces the text of a host's small note in place, without a sync. A kill never leaves the file empty, and a full disk needs no
+ * room for a second file. Readers must ignore empty lines at the end: they cover a longer former text until the file is cut.
+ */
+export function overwriteNote(file: string, text: string): void {
+  const former = statSync(file, { throwIfNoEntry: false });
+  const bytes = Buffer.byteLength(text);
+  const cover = "\n".repeat(Math.max(0, (former?.size ?? 0) - bytes));
+  writeFileSync(file, `${text}${cover}`, { flag: former === undefined ? "w" : "r+" });
+  truncateSync(file, bytes);
 }

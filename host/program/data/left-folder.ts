@@ -3,21 +3,13 @@
  * changed it meanwhile: put a backup there, or run the program by hand.
  */
 import { createHash } from "node:crypto";
-import {
-  existsSync,
-  lstatSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  truncateSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { existsSync, lstatSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { FastifyBaseLogger } from "fastify";
 import { rest, type Clock } from "../../../shared/clock.ts";
 import { reasonOf } from "../../../shared/errors.ts";
 import { sha256 } from "../../../shared/hash.ts";
+import { overwriteNote } from "../../../shared/live-config/durable-file.ts";
 import { machineStart } from "../../../shared/vault/folder-life.ts";
 import { filesBelow, stateOf } from "./folder-files.ts";
 
@@ -84,7 +76,7 @@ export class LeftFolder {
    */
   leave(epoch: number): void {
     const state = `${this.#state()} ${this.#places().join(" ")} ${this.#identity()}`;
-    writeFileSync(this.#note, `${epoch} ${machineStart() ?? ""} ${state}`);
+    overwriteNote(this.#note, `${epoch} ${machineStart() ?? ""} ${state}`);
   }
 
   /** Renews the note while the program runs, so that the next start knows what somebody has changed since. */
@@ -99,11 +91,7 @@ export class LeftFolder {
 
   /** A host that is killed leaves no other sign of when that was. */
   use(epoch: number): void {
-    // Without a moment in which the note is empty.
-    const flag = existsSync(this.#note) ? "r+" : "w";
-    const text = `${epoch} ${machineStart() ?? ""} ${USED}`;
-    writeFileSync(this.#note, text, { flag });
-    truncateSync(this.#note, text.length);
+    overwriteNote(this.#note, `${epoch} ${machineStart() ?? ""} ${USED}`);
   }
 
   /**
@@ -193,7 +181,7 @@ export class LeftFolder {
   }
 
   #read(): Note | null {
-    const found = existsSync(this.#note) ? NOTE.exec(readFileSync(this.#note, "utf8")) : null;
+    const found = existsSync(this.#note) ? NOTE.exec(readFileSync(this.#note, "utf8").replace(/\n+$/, "")) : null;
     if (found === null) return null;
     const [, left, boot = "", state = USED, places, identity = ""] = found;
     return { left: Number(left), boot, state, places: places?.split(" ") ?? [], identity };

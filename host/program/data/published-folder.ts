@@ -20,12 +20,12 @@ import {
   symlinkSync,
   chmodSync,
   fchmodSync,
-  writeFileSync,
   statSync,
 } from "node:fs";
 import { cp } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { zstdDecompressSync } from "node:zlib";
+import { overwriteNote } from "../../../shared/live-config/durable-file.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { blocksAfter, partsAfter, type BlockPlace } from "../tables/program-parts.ts";
 import { filesOf, versionOf } from "../tables/program-tables.ts";
@@ -220,7 +220,7 @@ export class PublishedFolder {
   /** Copies it into a folder, for a program that starts in advance. Do not follow meanwhile. Otherwise like `moveTo`. */
   async copyTo(folder: string, changed: readonly string[] = []): Promise<string | null> {
     const aside = this.#clear(folder, changed);
-    writeFileSync(this.#copied, namesIn(this.#copied, folder).join("\n"));
+    overwriteNote(this.#copied, namesIn(this.#copied, folder).join("\n"));
     this.own(folder);
     await cp(this.#path, folder, {
       recursive: true,
@@ -233,7 +233,7 @@ export class PublishedFolder {
 
   /** Notes for which folder this pool has data, so that no other pool begins with an old copy. See `firstData`. */
   holds(data: string): void {
-    writeFileSync(this.#holds, namesIn(this.#holds, data).join("\n"));
+    overwriteNote(this.#holds, namesIn(this.#holds, data).join("\n"));
   }
 
   /** From now on that folder has the data of the pool. */

@@ -110,13 +110,12 @@ test.each([
   expect(await starting.catch((error: HotspareError) => error.code)).toBe(expected);
 });
 
-test("a start never empties the note of earlier lives, so a kill during it leaves the old one", async () => {
+test("a start needs no new file for the note of earlier lives, because the disk may be full", async () => {
   const data = join(directory.path, "data");
   const [note, link] = [join(data, "boot"), join(data, "link")];
   mkdirSync(data);
   await live(data);
-  const before = readFileSync(note, "utf8");
   linkSync(note, link);
-  await begin(data);
-  expect([readFileSync(link, "utf8"), readFileSync(note, "utf8") === before]).toEqual([before, false]);
+  const bootId = await begin(data);
+  expect(readFileSync(link, "utf8")).toContain(bootId);
 });
