@@ -2,8 +2,9 @@
  * The other hosts of this machine, which may run the program in the same folder. The journal keeps a deposed host from publishing, but
  * not from changing that folder: after a pause it would take the files of the next primary for the work of a person, and move them aside.
  */
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { overwriteNote } from "../../../shared/live-config/durable-file.ts";
 import { linesIn } from "../../../shared/local-files.ts";
 import { LeftFolder } from "./left-folder.ts";
 import { hasServedWith } from "./published-folder.ts";
@@ -38,7 +39,7 @@ export class Neighbours {
     // A vault that was put back may have lower epochs than old notes.
     const old = new Set(otherFolders().map(enteredAt));
     if (otherFolders().some((other) => existsSync(other)) && existsSync(folder))
-      writeFileSync(join(folder, ENTERED), `${epoch} ${data}`);
+      overwriteNote(join(folder, ENTERED), `${epoch} ${data}`);
     return () =>
       otherFolders()
         .map(enteredAt)
@@ -58,4 +59,4 @@ export class Neighbours {
   }
 }
 
-const enteredAt = (folder: string): string => linesIn(join(folder, ENTERED)).join("\n");
+const enteredAt = (folder: string): string => linesIn(join(folder, ENTERED)).join("\n").replace(/\n+$/, "");
