@@ -16,7 +16,9 @@ const PASSING = /^[^:]+: it (?:still tries schema entry |[^:]+ for \d+ s$)/;
 /** Only a primary looks for them. */
 export const FILES_ARE_LOST = "The vault has lost stored files.";
 
-const OF_NODES = /^(?:The disk of )?(.+?) (?:needs? a look|is (?:nearly )?full|(?:is|are) still at work)\.$/;
+const OF_NODES =
+  /^(?:The disk of )?(.+?) (?:needs? a look|is (?:nearly )?full|(?:is|are) still at work|cannot apply a schema entry)\.$/;
+const ENTRY_FAILS = ": it cannot take over: Cannot apply the schema entry ";
 
 /** A host that is down reports nothing, which is no all-clear for what it has reported before. */
 export function isOfSilentHost(headline: string, hosts: readonly HostStatus[]): boolean {
@@ -58,10 +60,11 @@ export function nodeFindings(status: JudgedView): readonly Finding[] {
     }
     if (detail.includes(LOST_FILES)) return { ...bad(FILES_ARE_LOST, detail, look), lines };
     const room = nodes.flatMap(({ id }) => makeRoom(id, [detail]));
+    const needs = nodes.length === 1 ? "needs" : "need";
     const headline =
       room.length > 0
         ? `The disk of ${namesOf(nodes)} is ${FULL_DISK.test(detail) ? "full" : "nearly full"}.`
-        : `${namesOf(nodes)} ${nodes.length === 1 ? "needs" : "need"} a look.`;
+        : `${namesOf(nodes)} ${detail.includes(ENTRY_FAILS) ? "cannot apply a schema entry" : `${needs} a look`}.`;
     return { ...warn(headline, detail, ...room, look), lines };
   });
 }

@@ -199,6 +199,7 @@ describe("the status page begins with", () => {
     const found = findings({ ...status, members, addresses, lostPools: ["old"] });
     expect(found.map(({ tone }) => tone)).toEqual(["bad", "warn", "warn"]);
     expect(found[0]?.headline).toBe("No proxy can move the address 10.0.0.100/32.");
+    expect(found[0]?.detail).toContain("leads to the proxy that had it last, if any has had it");
   });
 
   test("the full disk of a member by its name, because the number of votes is right", () => {
@@ -319,6 +320,13 @@ describe("the status page begins with", () => {
     const schemaProblem = "entry b: no such table";
     for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 1), schemaProblem }));
     expect(findings(statusOf(world)).map(({ headline }) => headline)).toEqual(["host-b and host-c need a look."]);
+  });
+
+  test("a schema entry that fails on the standbys in the headline", () => {
+    const world = followed().after(100);
+    const { message: schemaProblem } = new HotspareError("HS_SCHEMA_REFUSED", { id: "b", reason: "no such table" });
+    for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 1), schemaProblem }));
+    expect(first(world)?.headline).toBe("host-b and host-c cannot apply a schema entry.");
   });
 
   test("no time for the schema entries of a standby on which they have failed since their trial", () => {
