@@ -13,7 +13,7 @@ import { nearestPlace, placeOfCall, traceCall, type CallTrace } from "../../shar
 import { PoolCalls, type CallOptions } from "./calls/pool-calls.ts";
 import type { Files } from "./files.ts";
 import type { Consistency, PoolAccess, PoolEvent, Written } from "../commit/pool-access.ts";
-import type { IdempotencyKey, WriteOrigin } from "../store/store.ts";
+import type { IdempotencyKey } from "../store/store.ts";
 import type { Pool, ReadRun, Seen, WriteResult, WriteRun } from "./pool.ts";
 import type { Db } from "../store/sqlite/db.ts";
 import { scopedKey } from "./request-identity.ts";
@@ -23,11 +23,11 @@ import { CheckedDbs, type DbUse } from "./calls/checked-dbs.ts";
 import { missedInRead, missedInWrite, type MissedValue } from "./calls/source/missed-value.ts";
 import { LISTENER_FAILED, WRITE_REFUSED, type SlipLog } from "./calls/slip-log.ts";
 import type { TraceBudget } from "./calls/trace-budget.ts";
+import { originOf } from "../commit/write-origin.ts";
 
 /** Request hash of a key that is given as text: such a key has only one request. */
 const NO_REQUEST_HASH = "0".repeat(64) as Sha256;
 
-const NO_REQUEST: WriteOrigin = { request: null };
 const EVENTS: readonly PoolEvent[] = ["primary", "standby", "change"];
 /** So long a write waits for the rest of its request's body. */
 const REST_MS = 2000;
@@ -170,7 +170,11 @@ export class AppPool implements Pool {
     });
     this.#checkOpen();
     const { value, lsn, replayed } = await (from === null || typeof from === "string"
-      ? this.#commit(PoolCalls.present, { key: from === null ? null : textKey(from, name), run, origin: NO_REQUEST })
+      ? this.#commit(PoolCalls.present, {
+          key: from === null ? null : textKey(from, name),
+          run,
+          origin: originOf(given),
+        })
       : this.#writeFor(this.#requireScope(from), name, run));
     const result = { value: JSON.parse(value) as T, lsn, replayed };
     this.#returned((place) => missedInWrite(place, result.value, String(given)), trace, from);

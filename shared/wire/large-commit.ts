@@ -35,4 +35,4 @@ const cut = (text: string, most: number): string => (text.length > most ? `${tex
 
 /** `DELETE /orders deleted 1,204 rows of orders (LSN 5012)` */
 export const largeCommitText = ({ request, what, lsn }: Pick<LargeCommit, "request" | "what" | "lsn">): string =>
-  `${request ?? "one or many jobs, undo, or another write without a request"} ${what} (LSN ${lsn})`;
+  `${request ?? "a worker, undo, or another write without a request"} ${what} (LSN ${lsn})`;

@@ -3,9 +3,10 @@
  * its request, and no other one, so that people find the moment before it. So does a server that knows nothing of Hotspare.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { backup, DatabaseSync } from "node:sqlite";
 import { expect, onTestFinished, test } from "vitest";
+import { MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { Nodes, type ClusterShape } from "./nodes.ts";
 
@@ -107,6 +108,45 @@ test("an application deletes a table: its request is shown, and the state of tha
   expect(db.prepare("select count(*) as lines from line").get()).toEqual({ lines: rows });
   db.close();
   await expectKept(nodes, text);
+});
+
+const API = join(MAIN, "../../../host/api", `public${extname(MAIN)}`);
+const JOBS_APP = `import { addJob, jobTables } from "${API}";
+export const worker = new URL("./jobs.mjs", import.meta.url);
+export const schema = [jobTables, { id: "members", sql: "create table member (id integer primary key, visits integer)" }];
+export default async (app, { pool }) => {
+  app.post("/orders", async (request) => (await pool.write(request, (db, commit) => {
+    addJob(db, commit, request.body.name, request.body.data);
+    return {};
+  })).value);
+};`;
+/** The visits wait for each other, so that they end at the same moment. */
+const JOBS = `import { runJobs } from "${API}";
+let arrived = 0;
+const all = Promise.withResolvers();
+export default runJobs({
+  visit: { concurrency: 30, run: async ({ data, complete }) => {
+    if (++arrived === 30) all.resolve();
+    await all.promise;
+    await complete(["insert into member values (?, 1)", data]);
+  } },
+  cleanup: { run: ({ complete }) => complete("delete from member") },
+});`;
+
+test("jobs change many rows: the line names them, and says if they did it together", async () => {
+  const nodes = await start({ hosts: 1, extra: "pools: [{ id: main, app: ./jobs-app.mjs }]" });
+  writeFileSync(join(nodes.folder, "jobs-app.mjs"), JOBS_APP);
+  writeFileSync(join(nodes.folder, "jobs.mjs"), JOBS);
+  nodes.startAll();
+  await nodes.served();
+  await order(nodes, 30, (data) => json({ name: "visit", data }));
+  await until(async () => (await largeIn(nodes)).length === 1);
+  await order(nodes, 1, () => json({ name: "cleanup", data: 0 }));
+  await until(async () => (await largeIn(nodes)).length === 2);
+  expect((await largeIn(nodes)).map((text) => text.replace(/ \(LSN \d+\)$/, ""))).toEqual([
+    "30 jobs (visit) together added 30 rows of member",
+    "job cleanup deleted 30 rows of member",
+  ]);
 });
 
 test("a server deletes a table of its own database: its request is shown with the rows", async () => {

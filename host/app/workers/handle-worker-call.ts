@@ -2,8 +2,10 @@
 import { HotspareError } from "../../../shared/errors.ts";
 import type { Query } from "../app-worker.ts";
 import { callInRead, runInCommit } from "../jobs/tables/commit-values.ts";
+import { withOrigin } from "../../commit/write-origin.ts";
+import { endedJobsText } from "../jobs/tables/job-statements.ts";
 import { MISSING_JOB_TABLE, NO_JOB_TABLES } from "../jobs/tables/job-tables.ts";
-import type { Pool, Seen } from "../pool.ts";
+import type { Pool, Seen, WriteRun } from "../pool.ts";
 import { writeText } from "./worker-call-text.ts";
 import type { WorkerCall } from "./worker-messages.ts";
 import type { WorkerTexts } from "./worker-texts.ts";
@@ -29,7 +31,13 @@ function runCall(
   const { queries } = call;
   if (call.type === "read")
     return pool.read(call.consistency, (db, seen) => checked(readAll(db, queries, seen, texts), maxLetters));
-  return pool.write(call.key, (db, commit) =>
+  // Only a large commit needs the text.
+  const origin = {
+    get request() {
+      return endedJobsText(queries);
+    },
+  };
+  const run: WriteRun<Row[][]> = (db, commit) =>
     checked(
       queries.map((query) => {
         const rows = runInCommit(db, query, commit);
@@ -37,8 +45,8 @@ function runCall(
         return rows;
       }),
       maxLetters,
-    ),
-  );
+    );
+  return pool.write(call.key, withOrigin(origin, run));
 }
 
 function checked(rows: Row[][], maxLetters: number | null): Row[][] {

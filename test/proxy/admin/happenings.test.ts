@@ -66,10 +66,10 @@ test("the history shows the interruption of a pool only if it lasted long", () =
   expect(logged([0, gone], [3000, served])).toHaveLength(2);
 });
 
-test("the history does not blame one job for a commit that jobs may have shared", () => {
+test("the history says what may have made a large commit without a request", () => {
   const commit = { lsn: 118, atMs: 0, host: A, request: null, what: "changed 72 rows of member", size: 72 };
   expect(logged([0, { type: "large-commit", pool: MAIN, ...commit }])).toEqual([
-    "main: one or many jobs, undo, or another write without a request changed 72 rows of member (LSN 118)",
+    "main: a worker, undo, or another write without a request changed 72 rows of member (LSN 118)",
   ]);
 });
 

@@ -198,19 +198,27 @@ export const noteLong = ({ id, token }: Claim): Query => [
 
 export const dataOf = ({ id, token }: Claim): Query => ["select data from jobs where id = ? and token = ?", id, token];
 
-/**
- * Ends jobs, and makes the commit fail if another worker has one of them by now. The `+` keeps SQLite from searching all
- * running jobs for each of them.
- */
-export const end = (claims: readonly Claim[]): readonly Query[] => [
-  [
-    `update jobs set state = 'done', ended_ms = ${JOB_TIME}, worker = null, until_ms = null, error = null
+/** The `+` keeps SQLite from searching all running jobs for each of them. */
+const END = `update jobs set state = 'done', ended_ms = ${JOB_TIME}, worker = null, until_ms = null, error = null
      from json_each(?) as mine
-     where jobs.id = mine.value ->> 'id' and token = mine.value ->> 'token' and +state in ${OPEN}`,
-    JSON.stringify(claims.map(({ id, token }) => ({ id, token }))),
-  ],
+     where jobs.id = mine.value ->> 'id' and token = mine.value ->> 'token' and +state in ${OPEN}`;
+
+/** The name is only for `endedJobsText`. */
+type EndedClaim = Claim & { readonly name?: string };
+
+/** Ends jobs, and makes the commit fail if another worker has one of them by now. */
+export const end = (claims: readonly EndedClaim[]): readonly Query[] => [
+  [END, JSON.stringify(claims.map(({ id, token, name }) => ({ id, token, name })))],
   [`insert into job_guard values (1, changes() = ?) ${GUARD}`, claims.length],
 ];
+
+/** Returns `job cleanup` or `27 jobs (mail, invoice) together`; `null`: these statements end no job. */
+export function endedJobsText([first]: readonly Query[]): string | null {
+  if (first?.[0] !== END) return null;
+  const claims = JSON.parse(String(first[1])) as readonly EndedClaim[];
+  const names = [...new Set(claims.flatMap(({ name }) => name ?? []))].join(", ");
+  return claims.length === 1 ? `job ${names}` : `${claims.length} jobs (${names}) together`;
+}
 
 export const forgetStepsOf = ({ id }: Claim): Query => ["delete from job_steps where job = ?", id];
 
