@@ -1,10 +1,11 @@
 /** The application of `--app`: written into a new configuration, and looked for in one that is there. */
-import { closeSync, existsSync, openSync } from "node:fs";
+import { closeSync, existsSync, openSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, relative, resolve } from "node:path";
 import { placedCommand, runText, type PlacedCommand } from "../../../shared/config/server-folder.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
-import { HotspareError } from "../../../shared/errors.ts";
+import { HotspareError, reasonOf } from "../../../shared/errors.ts";
+import { linesIn } from "../../../shared/local-files.ts";
 import { SERVER_DATA } from "../../../shared/vault/data-folder.ts";
 import { isInside, nearestExistingFolder } from "../../../shared/vault/mount.ts";
 
@@ -15,12 +16,29 @@ export const isAppPath = (app: string): boolean => /^\.{0,2}\/|\.[cm]?[jt]s$/.te
 export function missingModule(app: string, configFile: string): string | null {
   const module = isAppPath(app) ? resolve(dirname(configFile), app) : null;
   try {
-    if (module !== null) closeSync(openSync(module, "r"));
-    return null;
+    if (module === null) return null;
+    closeSync(openSync(module, "r"));
+    return lacksHotspare(module) ? `${module} ${LACKS_HOTSPARE}. No host can serve the pool from there.` : null;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "EACCES"
       ? `This user may not read ${module}. The user of the host must be able to.`
       : `This machine has no ${module}. No host can serve the pool without it.`;
+  }
+}
+
+export const LACKS_HOTSPARE = "imports hotspare, but is not below a folder in which that is installed";
+/** Node.js erases `import type`, and loads the package for any other import. */
+const IMPORTS_HOTSPARE = /^import\s+(?!type\b)[^;"']*["']hotspare["']/m;
+
+/** Runs no code of the application. */
+function lacksHotspare(module: string): boolean {
+  if (!IMPORTS_HOTSPARE.test(linesIn(module).join("\n"))) return false;
+  try {
+    // Node.js looks for packages from the target of a link.
+    createRequire(realpathSync(module)).resolve("hotspare");
+    return false;
+  } catch (error) {
+    return reasonOf(error).startsWith("Cannot find module 'hotspare'");
   }
 }
 

@@ -51,6 +51,23 @@ test("the doctor names an application until somebody has copied it to this machi
   expect(named()).toEqual([]);
 });
 
+test("the doctor names an application that cannot import hotspare, until that is installed above it", () => {
+  mkdirSync(join(folder, "srv/shop"), { recursive: true });
+  const pools = "pools: [{ id: main, app: ./srv/shop/app.ts }]";
+  const config = parseConfigText(`${localClusterText(DEFAULT_PORTS)}${pools}`, join(folder, "hotspare.yaml"), {});
+  const curesFor = (source: string): readonly unknown[] => {
+    writeFileSync(join(folder, "srv/shop/app.ts"), source);
+    const lines = configurationFindings(facts({ missingApps: missingModules(config) }));
+    return lines.filter(({ text }) => text.includes("app.ts imports hotspare")).map(({ mend }) => mend);
+  };
+  expect(curesFor('import type { App } from "hotspare";\n// import { addJob } from "hotspare";')).toEqual([]);
+  const source = 'import type { Db } from "./db.ts"\nimport {\n  addJob,\n} from "hotspare";';
+  expect(curesFor(source)).toEqual([expect.stringContaining("/opt/hotspare")]);
+  mkdirSync(join(folder, "srv/node_modules/hotspare"), { recursive: true });
+  writeFileSync(join(folder, "srv/node_modules/hotspare/index.js"), "");
+  expect(curesFor(source)).toEqual([]);
+});
+
 test("the doctor names an application that its user may not read", () => {
   writeFileSync(join(folder, "closed.ts"), "", { mode: 0 });
   const isRoot = process.geteuid?.() === 0;

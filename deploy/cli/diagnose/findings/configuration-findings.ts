@@ -1,4 +1,5 @@
 /** Checks whether all nodes have the same configuration, and finds settings that are valid but risky. Pure. */
+import { LACKS_HOTSPARE } from "../../init/chosen-app.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { formatDuration } from "../../../../shared/config/settings/duration.ts";
 import { startObstacles } from "../../../../shared/live-config/start-obstacles.ts";
@@ -69,7 +70,9 @@ const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
     warning(
       SUBJECT,
       text,
-      "copy the application here, let the user of the host read it, and start the host if it does not run",
+      text.includes(LACKS_HOTSPARE)
+        ? "copy the application into that folder, which is /opt/hotspare in docs/install.md, write its new path into the file on each machine, and start the host if it does not run"
+        : "copy the application here, let the user of the host read it, and start the host if it does not run",
     ),
   );
 
