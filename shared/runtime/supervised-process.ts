@@ -121,7 +121,7 @@ export class RestartBackoff {
     return this.#shortRuns > 1 && !isHealthy;
   }
 
-  /** The next process has other code, so the failures so far say nothing about it. */
+  /** The failures so far say nothing about the next process, for example because it has other code. */
   reset(): void {
     this.#shortRuns = 0;
   }

@@ -129,6 +129,8 @@ export class AppWorkerSlot {
   }
 
   #stopWanting(): void {
+    // A worker that has recovered must not bring its old failures into the next term of this host.
+    if (this.#isWanted && this.problem === null) this.#backoff.reset();
     this.#isWanted = false;
     this.#restart();
   }

@@ -203,6 +203,23 @@ describe("a worker that ends by itself", () => {
     },
   );
 
+  it.for([
+    ["has lived long", () => clock.pass(10_000)],
+    ["has loaded its mended file", () => last().load()],
+  ] as const)("is not reported again in the next term of its host if it %s", async ([, recover]) => {
+    const all = workers();
+    all.start();
+    for (const restartMs of [100, 200]) {
+      last().end();
+      await clock.pass(restartMs);
+    }
+    await recover();
+    serve(false);
+    last().end();
+    serve(true);
+    expect([all.running, all.problem]).toEqual([1, null]);
+  });
+
   it("stays reported if it loads its file each time, and ends later", async () => {
     const all = workers();
     all.start();
