@@ -29,6 +29,8 @@ interface DrillOptions {
 const RUNS_MS = 300_000;
 /** A schedule has whole minutes. */
 const CLOCK_MS = 30_000;
+/** The forecast does not know the dampers of the proxies. */
+const IF_DAMPED = ", or longer if a pool has moved three times in the last minute";
 
 export const drill: CommandOperation<DrillOptions> = {
   title: "Make a drill",
@@ -50,14 +52,17 @@ export const drill: CommandOperation<DrillOptions> = {
     const { drills } = await order.client.sendToAny("drills", {}, order.snapshot);
     const running = drills.find((one) => mayRun(one, order.context.clock.wallMs()));
     if (running !== undefined) throw new HotspareError("HS_DRILL_UNSAFE", { reason: runningText(running) });
-    const moves = pools.map(({ pool, successor }) => `${successor} takes pool ${pool} over`).join(", ");
+    const moves = pools.map(({ pool, successor }) => `${successor} probably takes pool ${pool} over`).join(", ");
     const how =
       kind === "planned"
         ? `${host.id} hands its pools over`
         : `${host.id} stands still for ${spanText(STILL_MS)}, and the proxies replace it`;
     return {
       question: `Make a drill with ${host.id}?`,
-      effects: [`${how}: ${moves}.`, `Requests wait for about ${spanText(pauseMs)}. ${host.id} becomes a standby.`],
+      effects: [
+        `${how}: ${moves}.`,
+        `Requests wait for about ${spanText(pauseMs)}${kind === "planned" ? "" : IF_DAMPED}. ${host.id} becomes a standby.`,
+      ],
       button: "Make the drill",
       agreed: { host: host.id },
     };
