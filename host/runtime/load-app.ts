@@ -128,7 +128,8 @@ export function checkApp(name: string, found: unknown, folder: string | null = n
   // Fastify's other form of a plugin, which calls `done`.
   const register =
     plugin.length > 2 && !types.isAsyncFunction(plugin) ? (promisify(plugin) as LoadedApp["register"]) : plugin;
-  if (!Array.isArray(schema)) throw invalid(name, "its schema is not an array");
+  if (!Array.isArray(schema))
+    throw invalid(name, 'its schema is not an array, such as [{ id: "notes", sql: "create table …" }]');
   if (newestLsn !== undefined && typeof newestLsn !== "string") throw invalid(name, "its newestLsn is not a string");
   const ids = new Set<string>();
   for (const [index, entry] of schema.entries()) {
