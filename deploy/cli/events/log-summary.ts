@@ -139,6 +139,11 @@ const SENTENCES: ReadonlyMap<string, Sentence> = new Map<string, Sentence>(
     }),
     "the program does not run": (fields) => ({
       ...otherTrouble(text(fields["node"]), fields, placeInApplication),
+      // Each start has another port.
+      cause: [fields["node"], fields["pool"], fields["reason"]]
+        .map(text)
+        .join(" ")
+        .replaceAll(/\$PORT \(\d+\)/g, ""),
       ...(text(fields["reason"]).startsWith("before it answered") && { start: "failed" }),
     }),
     // Each node reports it, and one restart is enough.

@@ -200,6 +200,16 @@ it("up shows once what a server prints at each of its failed starts, until it ch
   expect(fail("host-a")).toBe(first);
 });
 
+it("up does not repeat the failed start of a server only because it had another port", () => {
+  const shown = new ShownNews(new HandClock());
+  const isShown = (port: number, error: string): boolean => {
+    const reason = `before it answered on $PORT (${port}), it ended. Its last error: ${error}`;
+    const line = JSON.stringify({ level: 50, node: "host-a", msg: "the program does not run", reason });
+    return shown.textOf(summarizeLine(line, "host-a")!) !== null;
+  };
+  expect([isShown(1, "SyntaxError"), isShown(2, "SyntaxError"), isShown(3, "TypeError")]).toEqual([true, false, true]);
+});
+
 it("up keeps the error of an application in sight that prints a banner at each start that fails", () => {
   const shown = new ShownNews(new HandClock());
   const loadError = "Cannot load the application app.js: no store";
