@@ -36,11 +36,15 @@ export function problemOf(error: HotspareError): Problem {
 }
 
 const SERVER_ERROR = 500;
-/** Quoted, or up to the next space; not the middle of an address or of a relative name. */
-const ABSOLUTE_PATHS = /(?<=(['"`]))\/[^'"`]*(?=\1)|(?<![\w.:/<…-])\/[^\s'"`,;:)]+/g;
+const QUOTED_PATH = /(?<=(['"`]))\/[^'"`]*(?=\1)/;
+/** Up to the next space; not the middle of an address or of a relative name. */
+const BARE_PATH = /(?<![\w.:/<…-])\/[^\s'"`,;:)]+/;
+/** A path goes on after a space if a slash ends one of the next words, as in `/home/my web/shop.db`. */
+const AFTER_SPACE = /(?<!\.)(?: [^\s'"`,;:()/$]+){1,3}\/[^\s'"`,;:)]*/;
+const ABSOLUTE_PATHS = new RegExp(`${QUOTED_PATH.source}|${BARE_PATH.source}(?:${AFTER_SPACE.source})*`, "g");
 
 /** What `accessProblem` adds for operators: users, modes and a command. */
-const OWNERS = /(?:\. )?… belongs to .* with mode \d+, .*/s;
+const OWNERS = /(?:\. )?…[^:…]*? belongs to .* with mode \d+, .*/s;
 
 const withoutPaths = (details: ErrorDetails): ErrorDetails =>
   Object.fromEntries(
