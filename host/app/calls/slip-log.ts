@@ -28,6 +28,7 @@ export const SLIP_WAITED = "an answer waited for a call of the pool that the app
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
 export const SLIP_INSIDE = "an async function inside a write or read failed, and nobody handled that";
 export const CALLBACK_FAILED = "a callback of the application failed";
+export const SOCKET_UNHEARD = "a WebSocket of the application failed, and has no listener for errors";
 export const LISTENER_FAILED = "a listener of the application failed";
 export const KEY_DOUBTFUL = "writes of the application may be dropped, because their key repeats";
 export const JOB_BUSY = "a job keeps its worker busy";
@@ -115,6 +116,11 @@ export class SlipLog {
   /** A listener of a WebSocket has thrown. */
   listener(error: unknown, event: string, request: string): void {
     this.#log.error({ err: error, of: "socket", event, request, place: nearestPlace(error) }, LISTENER_FAILED);
+  }
+
+  /** A WebSocket has an error, and no listener for it. */
+  unheard(error: unknown, request: string): void {
+    this.#log.error({ err: error, request }, SOCKET_UNHEARD);
   }
 
   /** The application may have wanted the answer to be first, so this is no error. */

@@ -89,6 +89,11 @@ function guard(socket: EventEmitter, name: string, slips: SlipLog): void {
   });
   const emit = socket.emit.bind(socket);
   socket.emit = (event: string | symbol, ...values: readonly unknown[]): boolean => {
+    // Node.js throws an error for which there is no listener.
+    if (event === "error" && socket.listenerCount(event) === 0 && isOfApplication(values[0])) {
+      slips.unheard(values[0], name);
+      return false;
+    }
     try {
       return calls.enter(() => emit(event, ...values));
     } catch (error) {

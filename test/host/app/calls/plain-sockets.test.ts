@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { WebSocket } from "ws";
+import { summarizeLine } from "../../../../deploy/cli/events/log-summary.ts";
 import { until } from "../../../until.ts";
 import { CarelessHost } from "./careless-host.ts";
 
@@ -36,6 +37,11 @@ it("a broken frame ends only its connection, although the application has no lis
   const socket = await connect("/sync");
   socket.send(Buffer.from([0xff]), { binary: false });
   expect((await once(socket, "close"))[0]).toBe(1007);
+  await until(() => logged.some(({ err }) => err !== undefined));
+  const line = JSON.stringify(logged.find(({ err }) => err !== undefined));
+  expect(summarizeLine(line, "host-a")?.text).toMatch(
+    /^WebSocket \/sync failed, and lacks socket\.on\("error", …\): .*UTF-8/,
+  );
   expect(await post("/first")).toBe("200");
 });
 
