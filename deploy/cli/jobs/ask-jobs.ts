@@ -19,7 +19,8 @@ export async function write(
   pool: PoolId,
   queries: readonly Query[],
 ): Promise<readonly unknown[][]> {
-  const done = (await send(client, pool, { type: "write", key: null, queries })) as { readonly value: unknown[][] };
+  const call = { type: "write", key: null, queries, isOfCommand: true } as const;
+  const done = (await send(client, pool, call)) as { readonly value: unknown[][] };
   return done.value;
 }
 

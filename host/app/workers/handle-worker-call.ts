@@ -41,7 +41,7 @@ function runCall(
     checked(
       queries.map((query) => {
         const rows = runInCommit(db, query, commit);
-        texts?.look(query, db);
+        if (!call.isOfCommand) texts?.look(query, db);
         return rows;
       }),
       maxLetters,

@@ -23,7 +23,8 @@ export type WorkerRequest =
 
 export type WorkerCall =
   | ({ readonly type: "read"; readonly consistency: "linearizable" | "local" } & Queries)
-  | ({ readonly type: "write"; readonly key: string | null } & Queries);
+  /** `isOfCommand`: the application did not make the statements, so no warning may blame it. Older hosts ignore it. */
+  | ({ readonly type: "write"; readonly key: string | null; readonly isOfCommand?: true } & Queries);
 
 interface Queries {
   readonly queries: readonly Query[];

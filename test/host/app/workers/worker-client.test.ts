@@ -3,6 +3,7 @@ import { DatabaseSync } from "node:sqlite";
 import { expect, it, onTestFinished, vi } from "vitest";
 import { handleWorkerCall } from "../../../../host/app/workers/handle-worker-call.ts";
 import { WorkerClient } from "../../../../host/app/workers/worker-client.ts";
+import { readCall, writeText } from "../../../../host/app/workers/worker-call-text.ts";
 import { WorkerTexts } from "../../../../host/app/workers/worker-texts.ts";
 import type { Log } from "../../../../shared/log.ts";
 import { parsePoolId } from "../../../../shared/ids.ts";
@@ -71,6 +72,20 @@ it("the host logs once that a statement of a job writes a number into a text col
   await handleWorkerCall(pool as never, { type: "write", key: null, queries }, null, new WorkerTexts({ warn }));
   expect(warn.mock.calls.map(([fields]) => fields)).toEqual([
     { reason: expect.stringMatching(/insert into audit.*column what stores 5 as '5.0'/) },
+  ]);
+});
+
+it("the host blames no job for bytes that undo puts back into a text column", async () => {
+  using database = new DatabaseSync(":memory:");
+  database.exec("create table audit (what text)");
+  const pool = { write: async (_: unknown, run: (db: unknown, commit: object) => unknown) => run(database, {}) };
+  const warn = vi.fn<Log["warn"]>();
+  const queries = [["insert into audit values (?)", Buffer.from("x")]];
+  const call = readCall(writeText({ type: "write", key: null, queries, isOfCommand: true }));
+  await handleWorkerCall(pool as never, call, null, new WorkerTexts({ warn }));
+  expect([database.prepare("select typeof(what) as type from audit").all(), warn.mock.calls]).toEqual([
+    [{ type: "blob" }],
+    [],
   ]);
 });
 
