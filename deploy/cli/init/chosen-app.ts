@@ -26,7 +26,7 @@ export function missingModule(app: string, configFile: string): string | null {
   }
 }
 
-export const LACKS_HOTSPARE = "imports hotspare, but is not below a folder in which that is installed";
+export const LACKS_HOTSPARE = "imports hotspare, which is installed neither in its folder nor above it";
 /** Node.js erases `import type`, and loads the package for any other import. */
 const IMPORTS_HOTSPARE = /^import\s+(?!type\b)[^;"']*["']hotspare["']/m;
 

@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdirSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, copyFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { configurationFindings } from "../../../deploy/cli/diagnose/findings/configuration-findings.ts";
@@ -51,21 +51,23 @@ test("the doctor names an application until somebody has copied it to this machi
   expect(named()).toEqual([]);
 });
 
-test("the doctor names an application that cannot import hotspare, until that is installed above it", () => {
-  mkdirSync(join(folder, "srv/shop"), { recursive: true });
-  const pools = "pools: [{ id: main, app: ./srv/shop/app.ts }]";
-  const config = parseConfigText(`${localClusterText(DEFAULT_PORTS)}${pools}`, join(folder, "hotspare.yaml"), {});
-  const curesFor = (source: string): readonly unknown[] => {
-    writeFileSync(join(folder, "srv/shop/app.ts"), source);
-    const lines = configurationFindings(facts({ missingApps: missingModules(config) }));
-    return lines.filter(({ text }) => text.includes("app.ts imports hotspare")).map(({ mend }) => mend);
+test("the doctor names an application that cannot import hotspare, until it is copied into the installation", () => {
+  mkdirSync(join(folder, "srv"));
+  mkdirSync(join(folder, "opt/node_modules/hotspare"), { recursive: true });
+  writeFileSync(join(folder, "opt/node_modules/hotspare/index.js"), "");
+  const curesFor = (app: string): readonly unknown[] => {
+    const text = `${localClusterText(DEFAULT_PORTS)}pools: [{ id: main, app: ${app} }]`;
+    const missingApps = missingModules(parseConfigText(text, join(folder, "hotspare.yaml"), {}));
+    const lines = configurationFindings(facts({ missingApps }));
+    return lines.filter((line) => line.text.includes("app.ts")).map(({ mend }) => mend);
   };
-  expect(curesFor('import type { App } from "hotspare";\n// import { addJob } from "hotspare";')).toEqual([]);
-  const source = 'import type { Db } from "./db.ts"\nimport {\n  addJob,\n} from "hotspare";';
-  expect(curesFor(source)).toEqual([expect.stringContaining("/opt/hotspare")]);
-  mkdirSync(join(folder, "srv/node_modules/hotspare"), { recursive: true });
-  writeFileSync(join(folder, "srv/node_modules/hotspare/index.js"), "");
-  expect(curesFor(source)).toEqual([]);
+  const app = join(folder, "srv/app.ts");
+  writeFileSync(app, 'import type { App } from "hotspare";\n// import { addJob } from "hotspare";');
+  expect(curesFor("./srv/app.ts")).toEqual([]);
+  writeFileSync(app, 'import type { Db } from "./db.ts"\nimport {\n  addJob,\n} from "hotspare";');
+  expect(curesFor("./srv/app.ts")).toEqual([expect.stringContaining("into the folder in which Hotspare is installed")]);
+  copyFileSync(app, join(folder, "opt/app.ts"));
+  expect(curesFor("./opt/app.ts")).toEqual([]);
 });
 
 test("the doctor names an application that its user may not read", () => {

@@ -71,7 +71,7 @@ const apps = ({ missingApps = [] }: DoctorFacts): readonly FindingLine[] =>
       SUBJECT,
       text,
       text.includes(LACKS_HOTSPARE)
-        ? "copy the application into that folder, which is /opt/hotspare in docs/install.md, write its new path into the file on each machine, and start the host if it does not run"
+        ? "on each machine copy the application into the folder in which Hotspare is installed (/opt/hotspare in docs/install.md), write its new path into `app`, and restart the host"
         : "copy the application here, let the user of the host read it, and start the host if it does not run",
     ),
   );
