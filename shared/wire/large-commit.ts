@@ -15,7 +15,7 @@ export const LargeCommit = Type.Object({
   atMs: Type.Number(),
   /** The host that made it. */
   host: Id,
-  /** Method and path, or what else made the commit; `null`: no request that may write. */
+  /** Method and path, or what else made the commit, such as jobs; `null`: unknown. */
   request: orNull(Type.String({ maxLength: MAX_REQUEST })),
   /** Such as `deleted 1,204 rows of orders`. */
   what: Type.String({ maxLength: MAX_WHAT }),
