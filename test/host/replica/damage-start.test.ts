@@ -23,6 +23,8 @@ import { systemRandom } from "../../../shared/random.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { DirectoryVault } from "../../../shared/vault/directory/directory-vault.ts";
 import { createVaultIdentity } from "../../../shared/vault/vault-identity.ts";
+import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
+import type { HostPlatform } from "../../../host/platform/platform.ts";
 import { startHost } from "../../../host/host.ts";
 import type { RunningHost } from "../../../host/running-host.ts";
 import { openHostNetworks } from "../../../host/platform/system-networks.ts";
@@ -62,7 +64,7 @@ ${pools}`;
   return { ...read, hosts: read.hosts.map((host) => ({ ...host, listen: free, control: free })) };
 }
 
-async function start(read = config()): Promise<RunningHost> {
+async function start(read = config(), parts: Partial<HostPlatform> = {}): Promise<RunningHost> {
   const id = parseNodeId("host-a");
   const host = await startHost({
     config: read,
@@ -72,14 +74,14 @@ async function start(read = config()): Promise<RunningHost> {
     random: systemRandom,
     log: pino({ level: "silent" }),
     die: (error) => died.push(error),
-    platform: systemPlatform(await openHostNetworks(read, id, silentLog)),
+    platform: { ...systemPlatform(await openHostNetworks(read, id, silentLog)), ...parts },
   });
   running.push(host);
   return host;
 }
 
-const refusal = (read?: Config): Promise<HotspareError> =>
-  start(read).then(
+const refusal = (read?: Config, parts?: Partial<HostPlatform>): Promise<HotspareError> =>
+  start(read, parts).then(
     () => expect.fail("it started"),
     (error: unknown) => (isHotspareError(error) ? error : expect.fail(String(error))),
   );
@@ -135,7 +137,17 @@ describe("a host does not start, creates nothing in the vault, and leaves nothin
     mkdirSync(join(folder, "data"));
     chmodSync(folder, 0o755);
     chmodSync(join(folder, "data"), 0o777);
-    await asNobody(async () => expect(await refusal()).toMatchObject({ code: "HS_VAULT_UNWRITABLE", exit: 73 }));
+    // The thread of the vault loads its code first, because the other user may have no access to this clone.
+    const vault = new ThreadedVault({
+      directory: vaultFolder,
+      clock: systemClock,
+      onFailure: (error) => died.push(error),
+    });
+    await vault.listAll([]);
+    const [read, parts] = [config(), { openVault: () => vault }];
+    await asNobody(async () =>
+      expect(await refusal(read, parts)).toMatchObject({ code: "HS_VAULT_UNWRITABLE", exit: 73 }),
+    );
     expect(listing()).toEqual(before);
   });
 });
