@@ -30,7 +30,7 @@ const RUNS_MS = 300_000;
 /** A schedule has whole minutes. */
 const CLOCK_MS = 30_000;
 /** The forecast does not know the dampers of the proxies. */
-const IF_DAMPED = ", or longer if a pool has moved three times in the last minute";
+const IF_DAMPED = ", or longer if a pool has had three failovers in the last minute";
 
 export const drill: CommandOperation<DrillOptions> = {
   title: "Make a drill",

@@ -14,6 +14,10 @@ const MAX_REMEMBERED = 16;
 export const rememberTakeover = (takeoversMs: readonly number[], nowMs: number): readonly number[] =>
   [...takeoversMs, nowMs].slice(-MAX_REMEMBERED);
 
+/** A primary that hands its pool over has decided that itself, so the move says nothing about the judgement of proxies. */
+export const forgetTakeover = (takeoversMs: readonly number[], atMs: number): readonly number[] =>
+  takeoversMs.filter((each) => each !== atMs);
+
 /** Returns how long an uncertain cause must have lasted by now. */
 export function dampingDelayMs(takeoversMs: readonly number[], nowMs: number, settings: FailoverSettings): number {
   const { dampWindowMs, dampFreeTakeovers, dampMs, intervalMs, failures } = settings;

@@ -9,7 +9,7 @@ import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import type { Answer, PoolObservation, VoteMessage } from "../../../shared/wire/messages.ts";
 import { entryOf } from "../../../shared/wire/pool-entry.ts";
 import type { FenceMessage, HostReport, PoolReport } from "../../../shared/wire/reports.ts";
-import { rememberTakeover } from "./flap-damping.ts";
+import { forgetTakeover, rememberTakeover } from "./flap-damping.ts";
 
 export interface ServingClaim {
   readonly host: NodeId;
@@ -122,7 +122,7 @@ export interface PoolView {
   readonly peerOrder: PeerOrder | null;
   /** Healthy hosts whose thread for the pool hangs, and since when. */
   readonly hung: ReadonlyMap<NodeId, number>;
-  /** Times of the last changes of the newest fence. */
+  /** Times of the last changes of the newest fence, without those that turned out to be handovers. */
   readonly takeoversMs: readonly number[];
   /** The latest log time in any report. */
   readonly logTimeMs: number;
@@ -162,7 +162,12 @@ export function learnReport(view: PoolView, report: HostReport, sentMs: number, 
   if (entry.fence === null) return timed;
   const known = learnFence(timed, entry.fence, nowMs);
   const claimed = claimedFence(report, view.pool);
-  return claimed === null ? known : learnClaim(known, report.host as NodeId, claimed, sentMs);
+  if (claimed === null) return known;
+  const served = learnClaim(known, report.host as NodeId, claimed, sentMs);
+  // Only the host that serves says how it got the pool, and the fence may have been known before that.
+  return entry.isHandedOver === true && served.fence?.id === claimed.id
+    ? { ...served, takeoversMs: forgetTakeover(served.takeoversMs, served.fenceSinceMs) }
+    : served;
 }
 
 /** Returns the host's own fence under which it reports to serve. */
