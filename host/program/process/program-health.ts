@@ -199,6 +199,8 @@ export class ProgramHealth {
     this.#state = "fails";
     const restMs = this.#backoff.ended();
     if (reason === null) {
+      // The host has stopped a program that worked, so its short life is no sign of a fault.
+      if (this.#hadAnswered) this.#backoff.reset();
       this.isBack();
       this.#options.failures.ended(null);
       return restMs;

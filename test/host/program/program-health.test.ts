@@ -3,6 +3,7 @@ import { Check } from "typebox/value";
 import { beforeEach, expect, test } from "vitest";
 import { ProgramFailures } from "../../../host/program/process/program-failures.ts";
 import { ProgramHealth } from "../../../host/program/process/program-health.ts";
+import { WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import { Text } from "../../../shared/wire/message-fields.ts";
 import { ProgramReport, programRemarks } from "../../../shared/wire/program-report.ts";
 import { HandClock } from "../replica/hand-clock.ts";
@@ -41,6 +42,22 @@ test("a program that has ended again and again before it answered has no problem
     health.answered();
   }
   expect(health.problem).toBe("the program ended with exit code 2");
+});
+
+test("a program that was stopped for several switchovers in a row does not count as failing after a single failure", () => {
+  for (let term = 0; term < 3; term += 1) {
+    health.started();
+    health.answered();
+    health.ended(null);
+    health.begins();
+  }
+  health.started();
+  health.answered();
+  expect(health.ended("the program ended with exit code 1")).toBe(WORKER_BACKOFF.firstMs);
+  health.started();
+  expect(health.report.state).toBe("starts");
+  health.answered();
+  expect(health.problem).toBeNull();
 });
 
 test("the report of a program with very long lines of output stays valid", () => {
