@@ -32,7 +32,7 @@ export interface StandbyVoterOptions {
   readonly clock: Clock;
 }
 
-export type VotingPool = MonitoredPool & Pick<Replica, "confirmLeadership">;
+export type VotingPool = MonitoredPool & Pick<Replica, "confirmLeadership" | "notify">;
 
 /**
  * Margin for status files, which are written every second and read twice a second. With it, a file that changes cannot
@@ -41,6 +41,8 @@ export type VotingPool = MonitoredPool & Pick<Replica, "confirmLeadership">;
 const MARGIN_MS = 500;
 /** Time for everything except the probe. */
 const ROUND_MS = 50;
+/** A vote makes a standby look at the journal if its last look is older. Each look at a bucket costs money. */
+const LOOK_MS = 400;
 
 /** Returns for how long the vault must have been unchanged. */
 export const inactivityThresholdMs = ({ failures, intervalMs }: Config["health"]): number =>
@@ -85,10 +87,20 @@ export class StandbyVoter {
   }
 
   async #vote(pool: VotingPool, fence: RecordId | null): Promise<Answer<"vote">> {
+    this.#watchJournal(pool);
     const decision = decideVote(fence, this.#evidence(pool), this.#rules);
     if (decision.type === "answer") return { ...decision.answer, ...(await provenTerm(pool, fence)) };
     const probed = await this.#probe(decision.fence.owner);
     return finishVote(fence, probed, this.#evidence(pool), this.#rules);
+  }
+
+  /**
+   * Only looks that follow one another closely prove a standstill, and in a bucket a standby may look just once a minute.
+   * The proxy asks again and again, so its next question gets the result.
+   */
+  #watchJournal(pool: VotingPool): void {
+    const { atHeadMs } = pool.state;
+    if (atHeadMs !== null && this.#options.clock.monotonicMs() - atHeadMs >= LOOK_MS) pool.notify();
   }
 
   get #rules(): VoteRules {

@@ -55,6 +55,17 @@ it("a killed primary is replaced, and nothing is lost or doubled, though the sto
   expect((await nodes.status()).pools[0]?.epoch).toBeGreaterThan(1);
 });
 
+it("one of two machines takes over from the other although its standby seldom looks at the bucket", async () => {
+  vi.stubEnv("HOTSPARE_TEST_BUCKET", formatBucketUrl({ ...store.place, pollMs: 10_000 }));
+  nodes = await Nodes.make({ hosts: 2, proxies: 2 });
+  nodes.startAll();
+  const primary = await nodes.served();
+  expect(await createSpace()).toBe(201);
+  await nodes.signal([...nodes.proxies.keys()][1]!, "SIGKILL");
+  await nodes.signal(primary, "SIGKILL");
+  expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT" })).status).toBe(201);
+});
+
 it("a cluster that was stopped goes on in a bucket, where it was, with what its hosts have", async () => {
   await start();
   const put = (path: string): Promise<Response> => fetch(`${nodes.url()}${path}`, { method: "PUT" });

@@ -31,6 +31,9 @@ let asked: number;
 let state: ReplicaState;
 let probeOk: boolean;
 let ticks: number;
+/** Time between the looks at the journal that the standby makes by itself. */
+let pollMs: number;
+let looks: number;
 /** Ticks of the thread that runs the pool; `null`: the main thread runs it. */
 let poolTicks: number | null;
 
@@ -63,10 +66,15 @@ async function writeFor(durationMs: number): Promise<void> {
   }
 }
 
+function look(): void {
+  looks += 1;
+  state = { ...state, atHeadMs: clock.monotonicMs() };
+}
+
 /** Reports repeatedly that the pool is at the head. */
 const follow = (): void => {
-  state = { ...state, atHeadMs: clock.monotonicMs() };
-  clock.after(100, follow);
+  look();
+  clock.after(pollMs, follow);
 };
 
 async function send(_: "heartbeat", sending: Sending<"heartbeat">): Promise<PeerResult<"heartbeat">> {
@@ -96,6 +104,7 @@ const pool = {
     return state;
   },
   confirmLeadership: () => confirmLeadership(),
+  notify: () => look(),
 };
 /** Another pool of the same owner. */
 const another = {
@@ -104,12 +113,14 @@ const another = {
     return state;
   },
   confirmLeadership: () => confirmLeadership(),
+  notify: () => look(),
 };
 
 beforeEach(async () => {
   clock = new HandClock();
   vault = new FaultyVault(new MemoryVault({ random: seededRandom(1) }));
   [answers, asked, probeOk, ticks, poolTicks] = [[], 0, true, 0, null];
+  [pollMs, looks] = [100, 0];
   state = PoolScript.standby(head).state;
   confirmLeadership = () => Promise.reject(new Error("no primary"));
   follow();
@@ -297,6 +308,34 @@ describe("a standby that is asked to vote", () => {
     expect(await vote()).toMatchObject({ verdict: "unsure", reason: "host-a: aborted: this host stops" });
     await clock.pass(BOUND_MS);
     expect([asked, vault.calls.length]).toEqual([0, before]);
+  });
+});
+
+describe("a standby that seldom looks at the journal, as in a bucket", () => {
+  /** Asks four times a second, as a proxy does. */
+  async function votesDuring(durationMs: number): Promise<readonly Answer<"vote">[]> {
+    const votes: Promise<Answer<"vote">>[] = [];
+    for (let passedMs = 0; passedMs < durationMs; passedMs += 250) {
+      answers = [refused, refused];
+      votes.push(voting.vote(pool, fence.id));
+      await clock.pass(250);
+    }
+    return await Promise.all(votes);
+  }
+
+  test.each([2000, 2600, 60_000])('votes "down" soon after the bound with %i ms between its own looks', async (ms) => {
+    pollMs = ms;
+    await writeFor(9000);
+    expect((await votesDuring(BOUND_MS + 1000)).at(-1)?.verdict).toBe("down");
+  });
+
+  test("looks twice a second while it is asked, and not afterwards", async () => {
+    pollMs = 60_000;
+    await writeFor(1000);
+    looks = 0;
+    await votesDuring(5000);
+    await clock.pass(5000);
+    expect(looks).toBe(10);
   });
 });
 
