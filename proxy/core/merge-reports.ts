@@ -84,7 +84,7 @@ function learnVote(
     verdict: answer.verdict,
     reason: answer.reason,
     receivedMs: nowMs,
-    ...(answer.verdict === "alive" && { aliveMs: nowMs - answer.stillMs }),
+    ...(answer.verdict === "alive" && { aliveMs: nowMs - (answer.signAgeMs ?? answer.stillMs) }),
     seenAtMs,
   };
   const standbyVotes = [...view.standbyVotes.filter((known) => known.host !== host), vote];

@@ -128,6 +128,8 @@ export const VoteAnswer = Type.Object({
   reason: Text,
   /** For how long neither the journal nor the owner's file in the vault has changed, as seen by this host. */
   stillMs: Millis,
+  /** Of `alive`: the newest change by the owner is at most so old. Absent: another reason, or an older host. */
+  signAgeMs: Type.Optional(Millis),
   /**
    * The fence under which this host itself serves, if it is another one and was proved to be the newest after the
    * request came. The host then does not follow the fence of the request.

@@ -54,7 +54,7 @@ export function decideVote(fence: RecordId | null, evidence: LocalEvidence, rule
   const unable = reasonToAbstain(fence, evidence, rules);
   if (unable !== null) return unsure(unable);
   const journal = inactivityOf(activity.journal, nowMs, rules.stillMs);
-  if (journal.type === "moved") return alive("the journal grows", journal.stillMs);
+  if (journal.type === "moved") return withSign(alive("the journal grows", journal.stillMs), evidence);
   if (journal.type !== "still") return unsure(watchedTooBriefly("the journal", journal, rules), journal.stillMs);
   const { newestFence } = pool;
   if (newestFence === null) return down("there is no fence, and the journal is empty", journal.stillMs);
@@ -105,16 +105,17 @@ function onOwnFence({ phase }: ReplicaState, stillMs: number): VoteDecision {
 function decideByOwnerStatus(
   fence: FenceRef,
   journal: Inactivity,
-  { activity, nowMs }: LocalEvidence,
+  evidence: LocalEvidence,
   rules: VoteRules,
 ): VoteDecision {
+  const { activity, nowMs } = evidence;
   const mark = inactivityOf(activity.ownerStatus, nowMs, rules.stillMs);
   const stillMs = Math.min(journal.stillMs, mark.stillMs);
   const file = `the status file of ${fence.owner}`;
   if (activity.ownerStatus === null || mark.type === "unseen") return unsure(`${file} cannot be read`);
   const { value } = activity.ownerStatus;
   if (mark.type === "moved" && value.bootId === fence.bootId && isOwnerRole(value.role)) {
-    return alive(`${file} changes`, stillMs);
+    return withSign(alive(`${file} changes`, stillMs), evidence);
   }
   // The owner's file says that it does not serve, or that it was restarted. Then its answer decides.
   const idle = value.bootId !== fence.bootId || !isOwnerRole(value.role);
@@ -124,6 +125,18 @@ function decideByOwnerStatus(
 }
 
 const isOwnerRole = (role: string | null): boolean => role === "primary" || role === "taking-over";
+
+/**
+ * Adds how long ago the owner was certainly at work. A host may find the last record of a dead primary seconds later, so
+ * a change counts from the last look before it.
+ */
+function withSign({ answer: plain }: Answered, { pool, activity, nowMs }: LocalEvidence): Answered {
+  const { journal, ownerStatus } = activity;
+  const isAtWork =
+    ownerStatus?.value.bootId === pool.newestFence?.bootId && isOwnerRole(ownerStatus?.value.role ?? null);
+  const signsMs = [journal, isAtWork ? ownerStatus : null].flatMap((span) => span?.otherMs ?? []);
+  return { type: "answer", answer: { ...plain, signAgeMs: nowMs - Math.max(...signsMs) } };
+}
 
 type OwnerState = {
   readonly type: "gone" | "idle" | "serves" | "unclear";

@@ -14,8 +14,8 @@ export interface InactivitySpan<T> {
   readonly sinceMs: number;
   /** When this host last saw it. */
   readonly seenMs: number;
-  /** Whether this host saw another value before. If not, `sinceMs` is only the first look. */
-  readonly moved: boolean;
+  /** When this host last saw another value, so the change is not older. `null`: it saw none, and `sinceMs` is only the first look. */
+  readonly otherMs: number | null;
 }
 
 /** The owner's report in its status file. */
@@ -100,7 +100,7 @@ export function inactivityOf(span: InactivitySpan<unknown> | null, now: number, 
   if (span === null || now - span.seenMs > boundMs) return { type: "unseen", stillMs: 0 };
   const stillMs = Math.max(0, span.seenMs - span.sinceMs);
   if (stillMs >= boundMs) return { type: "still", stillMs };
-  return { type: span.moved ? "moved" : "watched", stillMs };
+  return { type: span.otherMs === null ? "watched" : "moved", stillMs };
 }
 
 interface ObservationTime {
@@ -116,7 +116,7 @@ function observe<T>(
   value: T,
   { now, seenMs, boundMs }: ObservationTime,
 ): InactivitySpan<T> {
-  if (before === null || seenMs - before.seenMs > boundMs) return { value, sinceMs: now, seenMs, moved: false };
-  if (before.value !== value) return { value, sinceMs: now, seenMs, moved: true };
+  if (before === null || seenMs - before.seenMs > boundMs) return { value, sinceMs: now, seenMs, otherMs: null };
+  if (before.value !== value) return { value, sinceMs: now, seenMs, otherMs: before.seenMs };
   return { ...before, seenMs: Math.max(before.seenMs, seenMs) };
 }

@@ -55,7 +55,7 @@ export interface StandbyVote {
   readonly verdict: Answer<"vote">["verdict"];
   readonly reason: string;
   readonly receivedMs: number;
-  /** Of the verdict `alive`: when the standby last saw a sign of the owner. */
+  /** Of the verdict `alive`: when the standby last knew the owner to be at work. */
   readonly aliveMs?: number;
   /** Wall time, for people. */
   readonly seenAtMs: number;
@@ -176,7 +176,7 @@ export function claimedFence(report: HostReport, pool: PoolId): FenceMessage | n
   return serving && fence?.owner === report.host && fence.bootId === report.bootId ? fence : null;
 }
 
-/** A standby may notice the last writes of a dead primary so much later. */
+/** The last writes of a dead primary may arrive late, and an older standby dates them by when it noticed them. */
 const NOTICED_MS = 2000;
 
 /** Returns whether a standby has seen the primary at work since this proxy lost it. */

@@ -329,6 +329,28 @@ describe("a standby that seldom looks at the journal, as in a bucket", () => {
     expect((await votesDuring(BOUND_MS + 1000)).at(-1)?.verdict).toBe("down");
   });
 
+  test("dates the last record of a dead owner before its death, however late it finds that record", async () => {
+    pollMs = 2000;
+    await writeFor(4000);
+    const diedMs = clock.monotonicMs();
+    const lookedMs = state.atHeadMs!;
+    await clock.pass(lookedMs + pollMs - diedMs - 1);
+    state = { ...state, applied: headAt(history(4), 4) };
+    await clock.pass(1);
+    const askedMs = clock.monotonicMs();
+    const [{ reason, signAgeMs = 0 } = {}] = await votesDuring(250);
+    expect(reason).toBe("the journal grows");
+    expect(askedMs - signAgeMs).toBeLessThanOrEqual(diedMs);
+  });
+
+  test("dates the sign of an owner that works by the look before its last change", async () => {
+    pollMs = 2000;
+    await writeFor(6000);
+    const [{ verdict, signAgeMs } = {}] = await votesDuring(250);
+    expect(verdict).toBe("alive");
+    expect(signAgeMs).toBeLessThanOrEqual(1500);
+  });
+
   test("looks twice a second while it is asked, and not afterwards", async () => {
     pollMs = 60_000;
     await writeFor(1000);

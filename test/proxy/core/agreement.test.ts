@@ -1,5 +1,6 @@
 /** Three proxies, of which this one is the first: its decisions alone, and with the opinions of the others. */
 import { describe, expect, it } from "vitest";
+import { worksElsewhere } from "../../../proxy/core/failover/pool-view.ts";
 import { takeoverNotice } from "../../../proxy/notify/notices-of.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
 import type { Answer, PoolObservation } from "../../../shared/wire/messages.ts";
@@ -345,6 +346,15 @@ describe("the last proxy of three", () => {
     // That standby has fallen silent, too.
     world.after(SETTINGS.voteFreshMs);
     expect(shown()[0]?.headline).toBe("No host serves.");
+  });
+
+  it("does not take itself for cut off when a standby has only just found the last record of a dead primary", () => {
+    const answer = { verdict: "alive", reason: "the journal grows", stillMs: 0, signAgeMs: 3500 } as const;
+    const world = last()
+      .after(3000)
+      .tell({ type: "voteAnswered", pool: MAIN, host: B, fence: fence(A, 1).id, answer });
+    expect(worksElsewhere(world.view())).toBe(false);
+    expect(worksElsewhere(world.after(3000).votes(B, "alive").view())).toBe(true);
   });
 
   it("does not wait for a standby that does not answer", () => {
