@@ -55,7 +55,7 @@ export function decideVote(fence: RecordId | null, evidence: LocalEvidence, rule
   if (unable !== null) return unsure(unable);
   const journal = inactivityOf(activity.journal, nowMs, rules.stillMs);
   if (journal.type === "moved") return withSign(alive("the journal grows", journal.stillMs), evidence);
-  if (journal.type !== "still") return unsure(watchedTooBriefly("the journal", journal, rules), journal.stillMs);
+  if (journal.type !== "still") return decideBehindJournal(journal, evidence, rules);
   const { newestFence } = pool;
   if (newestFence === null) return down("there is no fence, and the journal is empty", journal.stillMs);
   if (newestFence.owner === pool.settings.self) return onOwnFence(pool, journal.stillMs);
@@ -102,6 +102,14 @@ function onOwnFence({ phase }: ReplicaState, stillMs: number): VoteDecision {
   return begins ? unsure("it takes over by itself", stillMs) : down("it owns the fence and does not serve", stillMs);
 }
 
+/** A standby that never reaches the end of a busy journal proves no standstill, but still sees the owner's file change. */
+function decideBehindJournal(journal: Inactivity, evidence: LocalEvidence, rules: VoteRules): VoteDecision {
+  const { pool, activity, nowMs } = evidence;
+  return isOfOwner(evidence) && inactivityOf(activity.ownerStatus, nowMs, rules.stillMs).type === "moved"
+    ? withSign(alive(`the status file of ${pool.newestFence?.owner} changes`, 0), evidence)
+    : unsure(watchedTooBriefly("the journal", journal, rules), journal.stillMs);
+}
+
 function decideByOwnerStatus(
   fence: FenceRef,
   journal: Inactivity,
@@ -130,13 +138,15 @@ const isOwnerRole = (role: string | null): boolean => role === "primary" || role
  * Adds how long ago the owner was certainly at work. A host may find the last record of a dead primary seconds later, so
  * a change counts from the last look before it.
  */
-function withSign({ answer: plain }: Answered, { pool, activity, nowMs }: LocalEvidence): Answered {
-  const { journal, ownerStatus } = activity;
-  const isAtWork =
-    ownerStatus?.value.bootId === pool.newestFence?.bootId && isOwnerRole(ownerStatus?.value.role ?? null);
-  const signsMs = [journal, isAtWork ? ownerStatus : null].flatMap((span) => span?.otherMs ?? []);
-  return { type: "answer", answer: { ...plain, signAgeMs: nowMs - Math.max(...signsMs) } };
+function withSign({ answer: plain }: Answered, evidence: LocalEvidence): Answered {
+  const { journal, ownerStatus } = evidence.activity;
+  const signsMs = [journal, isOfOwner(evidence) ? ownerStatus : null].flatMap((span) => span?.otherMs ?? []);
+  return { type: "answer", answer: { ...plain, signAgeMs: evidence.nowMs - Math.max(...signsMs) } };
 }
+
+/** Returns whether the status file is from the process that wrote the fence, and says that it has the pool. */
+const isOfOwner = ({ pool, activity: { ownerStatus } }: LocalEvidence): boolean =>
+  ownerStatus !== null && ownerStatus.value.bootId === pool.newestFence?.bootId && isOwnerRole(ownerStatus.value.role);
 
 type OwnerState = {
   readonly type: "gone" | "idle" | "serves" | "unclear";

@@ -85,6 +85,12 @@ describe("the vote of a standby before it asks the owner of the fence", () => {
       "alive: the status file of host-a changes",
     ],
     [
+      'is "alive" when the status file changes while the standby has not watched the journal for long enough',
+      { slots: [3, 3], marks: [OWNER, { ...OWNER, tick: 10 }] },
+      fence.id,
+      "alive: the status file of host-a changes",
+    ],
+    [
       'is "alive" when the status file changes and says that the owner is taking over',
       { marks: ticks({ role: "taking-over" }) },
       fence.id,
