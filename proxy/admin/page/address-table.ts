@@ -1,6 +1,6 @@
 /** The floating addresses and who has them, on the page. Pure. */
 import { troubleOf, type AddressStatus } from "../../status/address-status.ts";
-import { mayBeCutOff } from "../../status/findings/judged-view.ts";
+import { isHolderUnknown } from "../../status/findings/address-findings.ts";
 import type { ProxyStatus } from "../../status/proxy-status.ts";
 import { html, type Html } from "./html.ts";
 import { markOf } from "./marks.ts";
@@ -14,7 +14,12 @@ function remark(status: AddressStatus, self: string): string {
 /** Returns nothing for a cluster without any. */
 export function addressTable({ addresses, self, proxies }: ProxyStatus): Html | null {
   if (addresses.length === 0) return null;
-  const unheld = mayBeCutOff({ proxies }) ? "not known" : "nobody";
+  const unheld = isHolderUnknown(
+    addresses.map(({ problem }) => problem),
+    proxies,
+  )
+    ? "not known"
+    : "nobody";
   const rows = addresses.map(
     (status) =>
       html`<tr>

@@ -1,4 +1,5 @@
 /** A floating address that no proxy has, one that a machine could not take over, and one that is used twice. Pure. */
+import { AS_IF_CUT_OFF } from "../address-status.ts";
 import { addressAdvice, rivalAdvice } from "../address-advice.ts";
 import { isDisputed, rivalText, SAID_THERE, type AddressRival, type ClusterAddress } from "../address-view.ts";
 import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
@@ -126,13 +127,23 @@ function stranded({ ip, on }: ClusterAddress, proxies: JudgedView["proxies"], ar
   return [{ ...bad(sentence(text), "No other proxy can move the address.", ...steps), lines: [line] }];
 }
 
+/**
+ * One silent proxy has usually failed, and the other one takes its address. But if that one reaches no host either, the
+ * silent one may serve.
+ */
+export const isHolderUnknown = (problems: readonly (string | null)[], proxies: JudgedView["proxies"]): boolean =>
+  mayBeCutOff({ proxies }) || (problems.includes(AS_IF_CUT_OFF) && proxies.some(({ health }) => health !== "up"));
+
 /** The machines that cannot have the address are a part of this finding. */
 function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Finding {
   const causes = unable(address);
   const [headline, harm] =
     address.on === null
       ? [`No proxy can move the address ${address.ip}.`, sentence(STILL_ROUTED)]
-      : mayBeCutOff({ proxies })
+      : isHolderUnknown(
+            address.problems.map(({ reason }) => reason),
+            proxies,
+          )
         ? [
             `It is not known which proxy has ${address.ip}.`,
             "Clients get through only if one of the silent proxies has it.",
