@@ -13,7 +13,7 @@ import type { BootId, NodeId } from "../../shared/ids.ts";
 import type { Vault } from "../../shared/vault/vault.ts";
 import { isOnMembers } from "../../shared/vault/members-place.ts";
 import { folderLife } from "../../shared/vault/folder-life.ts";
-import { ONLY_STARTS } from "../../shared/wire/vault-outage.ts";
+import { looksForTwinText } from "../../shared/wire/vault-outage.ts";
 import { linesIn } from "../../shared/local-files.ts";
 import { overwriteNote } from "../../shared/live-config/durable-file.ts";
 
@@ -52,7 +52,7 @@ export async function requireSoleHost(options: SoleHostOptions): Promise<void> {
       known.length === 0
         ? "its data folder is new, or of an older version"
         : "its machine was started anew, or its data may be a copy";
-    onWait(`${cause}, so it looks for ${Math.round(waitMs / 1000)} s whether another ${host} runs. ${ONLY_STARTS}`);
+    onWait(looksForTwinText(cause, host, waitMs));
   }
   const seen = new Set([first && versionOf(first)]);
   for (let leftMs = waitMs; leftMs > 0; leftMs -= STATUS_FILE_INTERVAL_MS) {

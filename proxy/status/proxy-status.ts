@@ -1,4 +1,5 @@
 /** Builds the data of `/api/v1/status` and the page: the view of the cluster, with what only a proxy knows. */
+import { isOnlyStarting } from "../../shared/wire/vault-outage.ts";
 import { isDataRejected } from "../../shared/tls/reported-concerns.ts";
 import { hasExpired, MISTRUST, SHUT_OUT } from "../../shared/wire/eligibility.ts";
 import type { PeerClocks } from "../../shared/clocks/peer-clocks.ts";
@@ -210,8 +211,17 @@ function heardHost(health: HostHealth, { nowMs, rules }: StatusSource): HeardHos
 function presentReason(health: HostHealth): string | null {
   const { verdict, control } = health;
   if (verdict.type !== "down") return "reason" in verdict ? verdict.reason : null;
-  if (isUnreached(health)) return health.report?.body.isStopping === true ? "stopping" : "data-unreachable";
+  if (isUnreached(health)) return closedPortReason(health) ?? "data-unreachable";
   return control.lastFailure === null ? verdict.reason : DOWN_REASONS[control.lastFailure];
+}
+
+/** Returns why a host itself keeps its port for requests closed; `null`: it reports no reason. */
+function closedPortReason({ report }: HostHealth): string | null {
+  if (report === null) return null;
+  const { isStopping, probe, pools } = report.body;
+  if (isStopping === true) return "stopping";
+  if (isOnlyStarting(probe)) return "starting";
+  return pools.length === 0 && !probe.ok && probe.reason !== undefined ? "awaits-vault" : null;
 }
 
 const DOWN_REASONS: Readonly<Record<FailureKind, string>> = {

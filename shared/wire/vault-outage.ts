@@ -16,6 +16,13 @@ const MAX_START_MS = 30_000;
 /** Ends the reason of a host that has its vault, and waits some seconds before its first write. */
 export const ONLY_STARTS = "Nothing is to be done";
 
+/** Returns the reason of a host that waits so long for a sign of another process with its id. */
+export const looksForTwinText = (cause: string, host: string, waitMs: number): string =>
+  `${cause}, so it looks for ${Math.round(waitMs / 1000)} s whether another ${host} runs. ${ONLY_STARTS}`;
+
+/** In a bucket that wait is longer than the rest of a start. */
+const announcedWaitMs = (reason = ""): number => Number(/ looks for (\d+) s whether /.exec(reason)?.[1] ?? 0) * 1000;
+
 /** The reason of a host whose first look at its vault has not ended. */
 export const NO_ANSWER = "it does not answer";
 
@@ -37,7 +44,7 @@ export function isOnlyStarting({ ok, ageMs, untried = false, reason }: ProbeStat
   if (ok) return false;
   // A host begins to probe when it has loaded its applications. If its vault does not answer before, it gives a reason.
   const isLoading = untried && reason === undefined;
-  if (isLoading || reason?.endsWith(ONLY_STARTS) === true) return ageMs < MAX_START_MS;
+  if (isLoading || reason?.endsWith(ONLY_STARTS) === true) return ageMs < MAX_START_MS + announcedWaitMs(reason);
   return untried && ageMs < MIN_FIRST_OUTAGE_MS;
 }
 

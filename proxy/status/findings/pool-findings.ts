@@ -279,10 +279,11 @@ function awaitingLine(pool: PoolStatus, awaits: string, hosts: readonly HostStat
       : `If it is gone for good, hotspare failover --pool ${pool.id} lets another host take over at once; no acknowledged write is lost`;
   // A host that runs needs no start: its address is blocked, or it and the proxies reject one another.
   const { health, reason } = hosts.find(({ id }) => id === awaits) ?? {};
-  const runs = reason === "data-unreachable" || (health === "suspect" && reason === "rejected");
+  const runs =
+    reason === "data-unreachable" || reason === "awaits-vault" || (health === "suspect" && reason === "rejected");
   const first = runs
     ? `${awaits} runs: correct what keeps the proxies from using it`
-    : `start ${awaits}, or see its log`;
+    : `${reason === "starting" ? "wait for" : "start"} ${awaits}, or see its log`;
   const follows = [[...(runs ? [trouble.node(awaits)] : []), trouble.maintenance]];
   return passingError(SUBJECT, `pool ${pool.id} is not served: ${pool.trouble}`, `${first}. ${others}`, { follows });
 }

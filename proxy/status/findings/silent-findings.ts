@@ -94,11 +94,17 @@ const bringBack = ({ id, offline }: HostStatus): Step =>
   step(`Bring ${id} back online.`, `It takes no part: ${offline}`, `hotspare node online ${id}`);
 
 function startHost({ id, reason, version }: HostStatus, { startCommand }: Around): Step {
+  if (reason === "starting") return step(`Wait for ${id}.`, STARTS, "hotspare doctor");
+  if (reason === "awaits-vault") return step(`Let ${id} reach the vault.`, AWAITS_VAULT, "hotspare doctor");
   const why = reason === null ? undefined : RUNS[reason];
   if (why !== undefined) return step(`Let the proxies reach ${id}.`, why, "hotspare doctor");
   const order = version === null ? `Start ${id}.` : `Start ${id} again.`;
   return step(order, whyStart({ reason, version }), startCommand("host", id));
 }
+
+const STARTS =
+  "It is starting. On a new disk or after a restart of its machine it first looks whether another host with its id runs, with a bucket for up to 91 s.";
+const AWAITS_VAULT = "It runs, and takes requests as soon as it can use the vault. On its machine:";
 
 /** Reasons of a host that needs no start. */
 const RUNS: Readonly<Record<string, string>> = {

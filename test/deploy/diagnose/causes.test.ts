@@ -7,7 +7,7 @@ import type { DoctorFacts } from "../../../deploy/cli/diagnose/findings/evidence
 import { findingsText } from "../../../deploy/cli/diagnose/findings-text.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
-import { ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
+import { looksForTwinText, ONLY_STARTS } from "../../../shared/wire/vault-outage.ts";
 import { facts, NO_JOBS, pool, primary, report, seen, standby } from "./example-facts.ts";
 
 const { status, proxies } = facts();
@@ -363,6 +363,16 @@ test.each([
   [40_000, "host-b has not written to the vault for 40000 ms", /^check the share/],
 ])("a host that has looked for another one with its id for %i ms is one cause", (ageMs, text, cure) => {
   const probe = { ok: false, ageMs, latencyMs: 0, reason: `it looks whether another host-b runs. ${ONLY_STARTS}` };
+  const hosts = [primary, { ...standby, unreached: "refused", report: report({ probe, pools: [] }) }];
+  const causes = diagnose(facts({ hosts })).filter(({ level, cause }) => level === "error" && cause === null);
+  expect(causes).toMatchObject([{ text, mend: expect.stringMatching(cure) }]);
+});
+
+test.each([
+  [80_000, "host-b is starting", /^wait: .* 91 s /],
+  [125_000, "host-b has not written to the vault for 125000 ms", /^check the share/],
+])("a host on a new disk gets the wait that it has announced for a bucket: after %i ms", (ageMs, text, cure) => {
+  const probe = { ok: false, ageMs, latencyMs: 0, reason: looksForTwinText("its folder is new", "host-b", 91_000) };
   const hosts = [primary, { ...standby, unreached: "refused", report: report({ probe, pools: [] }) }];
   const causes = diagnose(facts({ hosts })).filter(({ level, cause }) => level === "error" && cause === null);
   expect(causes).toMatchObject([{ text, mend: expect.stringMatching(cure) }]);

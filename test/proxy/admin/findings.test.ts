@@ -6,6 +6,7 @@ import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { findings } from "../../../proxy/status/findings/findings.ts";
 import { asSeen, UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { looksForTwinText } from "../../../shared/wire/vault-outage.ts";
 import { A, B, C, fence, primary, report, RULES, type World } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
 import { statusOf } from "./status-of.ts";
@@ -143,6 +144,24 @@ describe("the status page begins with", () => {
     expect(findings({ ...status, hosts })[0]?.steps.map(({ order }) => order)).toEqual([
       "Let the proxies reach host-c.",
     ]);
+  });
+
+  test.each([
+    [looksForTwinText("its data folder is new", C, 91_000), "Wait for host-c."],
+    ["the bucket does not answer", "Let host-c reach the vault."],
+  ])("no firewall before a host that has not opened its port for requests because %s", (reason, order) => {
+    const world = followed();
+    const waits = report(C, {}, { pools: [], probe: { ok: false, ageMs: 60_000, latencyMs: 0, reason } });
+    for (let beat = 0; beat < 8; beat += 1) {
+      world
+        .after(250)
+        .heard(A, primary(A, 1))
+        .heard(B, report(B, { fence: fence(A, 1) }));
+      world.tell({ type: "probeAnswered", host: C, sentMs: world.nowMs, report: waits }).dataFailed(C, "refused");
+    }
+    const shown = findings(statusOf(world));
+    expect(shown.flatMap(({ steps }) => steps.map((one) => one.order))).toContain(order);
+    expect(JSON.stringify(shown)).not.toContain("firewall");
   });
 
   test.each(["hung", "invalid", "refused"])(
@@ -755,6 +774,20 @@ test("a proxy that hears neither of two others does not claim that clients miss 
   });
   expect(pageOf({ ...status, proxies, addresses } as typeof status)).toContain("<b>not known</b>");
   expect(pageOf({ ...status, addresses })).toContain("<b>nobody</b>");
+});
+
+test("one of two proxies that may be cut off does not say that nobody has the address", () => {
+  const well = statusOf(followed());
+  const addresses = [
+    { ip: "10.0.0.100/24", on: "eth0", pool: null, holder: null, problem: AS_IF_CUT_OFF, rival: null },
+  ];
+  const proxies = [
+    { ...well.proxies[0], health: "up" },
+    { ...well.proxies[0], id: "proxy-9", health: "down" },
+  ];
+  const status = { ...well, proxies, addresses } as typeof well;
+  expect(findings(status)[0]?.headline).toBe("It is not known which proxy has 10.0.0.100/24.");
+  expect(pageOf(status)).toContain("<b>not known</b>");
 });
 
 test("a proxy that the others refuse does not send people to the network for a floating address", () => {

@@ -26,11 +26,11 @@ export function visibilityFindings(facts: DoctorFacts): readonly FindingLine[] {
   const hosts = respondingHosts(facts).filter(({ report }) => !isOnlyStarting(report.probe) && !report.isStopping);
   const [away, others] = [hosts.filter(isAway(facts)), hosts.filter((host) => !isAway(facts)(host))];
   return [
-    ...starting.map(({ host: { id } }) =>
+    ...starting.map(({ host: { id }, report: { probe } }) =>
       passingError(
         SUBJECT,
         `${id} is starting`,
-        `wait some seconds. If it starts again and again, read the log of ${id}`,
+        `wait${probe.reason === undefined ? " some seconds" : `: ${probe.reason}`}. If it starts again and again, read the log of ${id}`,
         { states: [trouble.unwritable(id)] },
       ),
     ),
