@@ -1,5 +1,6 @@
 /** One cause, one finding: what several checks find of the same trouble stands below the cause, with its cure. */
 import { describe, expect, test } from "vitest";
+import { STILL_WORKS } from "../../../proxy/status/pool-trouble.ts";
 import { Replicas, thrownBy } from "../../host/store/replicas.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
@@ -376,6 +377,21 @@ test.each([
   const hosts = [primary, { ...standby, unreached: "refused", report: report({ probe, pools: [] }) }];
   const causes = diagnose(facts({ hosts })).filter(({ level, cause }) => level === "error" && cause === null);
   expect(causes).toMatchObject([{ text, mend: expect.stringMatching(cure) }]);
+});
+
+test("no cure starts the nodes of a silent machine whose primary a standby sees at work", () => {
+  const { proxies } = facts();
+  const errors = diagnose(
+    facts({
+      hosts: [primary, { ...standby, ...silent } as never],
+      proxies: [proxies[0]!, { ...proxies[1]!, ...silent } as never],
+      status: statusWith("waiting", `host-b ${STILL_WORKS}`),
+    }),
+  ).filter(({ level, cause }) => level === "error" && cause === null);
+  expect([...new Set(errors.map(({ mend }) => mend))]).toEqual([
+    "repair the network between this machine and 10.0.0.2; host-b and proxy-2 need nothing",
+    expect.stringMatching(/^repair the network between this machine and the others, and restart nothing/),
+  ]);
 });
 
 test.each(["UNIQUE constraint failed", "its text was changed after it ran"])(

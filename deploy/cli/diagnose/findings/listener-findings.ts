@@ -1,4 +1,5 @@
 /** Checks whether the right node answers at each configured address. Pure. */
+import { STILL_WORKS } from "../../../../proxy/status/pool-trouble.ts";
 import { LATE } from "../../../../shared/wire/transport/send-failure.ts";
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import type { DoctorFacts, HostFacts, MachineFacts, ProxyFacts, Refusal } from "./evidence/facts.ts";
@@ -108,10 +109,11 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
   if (findings.some(({ level }) => level !== "error")) return besideOffline(nodes, findings, known);
   if (nodes.some((node) => node.isLate && known.facts.own.has(node.id))) return findings;
   const names = nodes.map(({ id }) => id).join(" and ");
-  const { hosts, proxies } = known.facts.status;
-  // Other machines report their health.
-  if ([...hosts, ...proxies].some(({ id, health }) => health === "up" && nodes.some((node) => node.id === id))) {
-    const cut = `this machine does not reach the machine ${machine}, and others do: ${names}`;
+  const { hosts, proxies, pools } = known.facts.status;
+  // Other machines report their health, or a standby sees their work in the vault.
+  const isUp = [...hosts, ...proxies].some(({ id, health }) => health === "up" && nodes.some((one) => one.id === id));
+  if (isUp || nodes.some(({ id }) => pools.some((pool) => pool.trouble === `${id} ${STILL_WORKS}`))) {
+    const cut = `this machine does not reach the machine ${machine}, ${isUp ? "and others do" : "which works"}: ${names}`;
     const mend = `repair the network between this machine and ${machine}; ${names} need nothing`;
     return underOne(passingError(SUBJECT, cut, mend), findings);
   }
