@@ -9,9 +9,12 @@ export function silentHosts({ hosts, pools }: JudgedView, around: Around): reado
   // While a pool waits, the steps for it name these hosts.
   if (silent.length === 0 || pools.some(({ state }) => state === "waiting")) return [];
   const served = pools.filter(isActive).every(({ state }) => state === "serving");
+  const [one, several] = silent.every(({ reason }) => reason === "starting")
+    ? ["is starting", "are starting"]
+    : ["does not answer", "do not answer"];
   return [
     warn(
-      `${namesOf(silent)} ${silent.length === 1 ? "does" : "do"} not answer${served ? "; everything is served" : ""}.`,
+      `${namesOf(silent)} ${silent.length === 1 ? one : several}${served ? "; everything is served" : ""}.`,
       "The cluster has one host less for the next failure.",
       ...startSilent(hosts, around),
     ),

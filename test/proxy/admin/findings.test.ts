@@ -162,6 +162,7 @@ describe("the status page begins with", () => {
     const shown = findings(statusOf(world));
     expect(shown.flatMap(({ steps }) => steps.map((one) => one.order))).toContain(order);
     expect(JSON.stringify(shown)).not.toContain("firewall");
+    expect(shown.some(({ headline }) => headline.startsWith("host-c is starting"))).toBe(order.startsWith("Wait"));
   });
 
   test.each(["hung", "invalid", "refused"])(
