@@ -35,7 +35,7 @@ export type StatusFileReader = (host: NodeId, pools: readonly PoolId[]) => Promi
 export type AskStatus = (host: NodeId, bootId: string | null) => Promise<HostStatusFile | null>;
 
 /** Time limit for an answer; then the host's file is read. */
-const ASK_TIMEOUT_MS = 500;
+export const ASK_TIMEOUT_MS = 500;
 
 export const askOver =
   (client: Pick<PeerClient, "send">, hosts: () => readonly Pick<HostConfig, "id" | "control">[]): AskStatus =>

@@ -1,5 +1,7 @@
 /** Predicts how long clients would wait, part by part, each with the source of the figure. Pure. */
 import type { Config } from "../../../shared/config/settings/config.ts";
+import { isBucket } from "../../../shared/vault/bucket-url.ts";
+import { ASK_TIMEOUT_MS } from "../../../host/vault/host-status-files.ts";
 import { inactivityThresholdMs, voteTimeoutMs } from "../../../host/voting/standby-vote.ts";
 import { entriesDelayMs } from "../../../proxy/core/failover/flap-damping.ts";
 import { gossipRules } from "../../../proxy/core/gossip/gossip-state.ts";
@@ -82,7 +84,10 @@ function news({ proxies }: Config): PausePhase {
 
 /** The times for a silent proxy and an unchanged vault run from the failure on, in parallel with the detection. */
 function standby(config: Config, detectedMs: number): PausePhase {
-  const silentMs = Math.max(gossipRules(config).bounds.suspectMs, inactivityThresholdMs(config.health));
+  const { suspectMs } = gossipRules(config).bounds;
+  // In a bucket the standby may find the last record only at the first question, and after it has asked the dead host.
+  const foundMs = isBucket(config.vault.directory) ? Math.max(suspectMs, detectedMs) + ASK_TIMEOUT_MS : 0;
+  const silentMs = Math.max(suspectMs, foundMs + inactivityThresholdMs(config.health));
   const ms = Math.max(0, silentMs - detectedMs) + voteTimeoutMs(config.health);
   return { what: "agreement", ms, from: "a standby that watches the vault, at most" };
 }

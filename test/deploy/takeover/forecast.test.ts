@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import type { HostReply } from "../../../deploy/cli/cluster/cluster-client.ts";
 import { forecast, type PoolForecast, type FailureScenario } from "../../../deploy/cli/takeover/forecast.ts";
 import { proxyAddressTexts, forecastText } from "../../../deploy/cli/takeover/forecast-text.ts";
+import { forecastPauses } from "../../../deploy/cli/takeover/pause-forecast.ts";
 import { estimateTakeover, medianOf } from "../../../deploy/cli/takeover/takeover-times.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { NO_POOL_DECISIONS, type PoolDecisions } from "../../../shared/formats/revisions/pool-decisions.ts";
@@ -212,6 +213,16 @@ describe("the forecast of the proxies' agreement", () => {
 });
 
 describe("the forecast of how long writes would wait", () => {
+  test("allows a standby that votes more time in a bucket, where it may find the last record late", () => {
+    const totalMs = (directory: string): number | undefined => {
+      const situation = situationOf(["host-a", "proxy-1"], { proxies: 2 });
+      const config = { ...situation.config, vault: { ...situation.config.vault, directory } };
+      const takeover = { ms: 150, from: "measured" };
+      return forecastPauses(config, true, { takeover, start: null }).at(-1)?.totalMs;
+    };
+    expect(totalMs("s3://bucket/shop")).toBe(totalMs("/mnt/vault")! + 2000);
+  });
+
   test("is the sum of its parts: a killed process is noticed at once, a lost machine by silence", () => {
     const [process, machine] = forecastOf(["host-a"]).pauses;
     expect(process).toMatchObject({
