@@ -70,6 +70,8 @@ const MAX_LETTERS = 200;
 const SILENT_CAUSES: Readonly<Record<Holder, string>> = {
   hook: "its handler has not begun. A hook or parser without `async` must call done()",
   handler: "its handler has returned nothing. Is a `return` or reply.send(…) missing?",
+  handshake:
+    "its handler has not accepted the WebSocket. Is an `await` missing before app.register of @fastify/websocket?",
   reply: "its handler has returned the reply, and nothing has sent it. Is .send(…) missing?",
   errorHandler: "its error handler has sent nothing. It must call reply.send(…) for each error",
 };

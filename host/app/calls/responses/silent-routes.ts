@@ -1,11 +1,12 @@
 /** Finds a request that waits for ever, because a hook lacks its `done()`, or a handler or error handler neither returns nor sends a response. */
+import type { Socket } from "node:net";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "../../../../shared/clock.ts";
 
 export const SILENT_MS = 5000;
 
 /** The part of the route that has the request. */
-export type Holder = "hook" | "handler" | "reply" | "errorHandler";
+export type Holder = "hook" | "handler" | "handshake" | "reply" | "errorHandler";
 
 interface Watch {
   by: Holder;
@@ -23,9 +24,10 @@ export function watchSilentRoutes(
   const watches = new WeakMap<FastifyRequest, Watch>();
   const begin = (reply: FastifyReply, route: object, by: Holder): void => {
     const { request, raw } = reply;
+    const hasUpgraded = watchUpgrade(request);
     const cancel = clock.after(SILENT_MS, () => {
       // An upload may take long, and so may a response that has begun or that waits for the pool.
-      if (!request.raw.complete || raw.headersSent || reply.sent || isHeld(reply)) return end();
+      if (!request.raw.complete || raw.headersSent || reply.sent || isHeld(reply) || hasUpgraded()) return end();
       watches.delete(request);
       found(watch.by, request);
     });
@@ -40,7 +42,7 @@ export function watchSilentRoutes(
   };
   fastify.addHook("onRequest", (request, reply, done) => {
     const { config } = request.routeOptions;
-    if (!routes.has(config) && request.headers.upgrade === undefined) begin(reply, config, "hook");
+    if (!routes.has(config)) begin(reply, config, "hook");
     done();
   });
   fastify.addHook("onError", (request, reply, _error, done) => {
@@ -75,8 +77,19 @@ export function watchSilentRoutes(
       const watch = watches.get(request);
       // A promise may take as long as it likes.
       if (result !== undefined) watch?.end();
-      else if (watch !== undefined) watch.by = "handler";
+      else if (watch !== undefined) watch.by = isWebSocket(request) ? "handshake" : "handler";
       return result;
     };
   });
+}
+
+const isWebSocket = ({ headers }: FastifyRequest): boolean => headers.upgrade?.toLowerCase() === "websocket";
+
+/** A handler may answer an upgrade on the connection itself, of which its reply knows nothing. */
+function watchUpgrade({ headers, raw }: FastifyRequest): () => boolean {
+  if (headers.upgrade === undefined) return () => false;
+  // A request of `injectWS` has no connection.
+  const written = (): number | undefined => (raw.socket as Socket | undefined)?.bytesWritten;
+  const before = written();
+  return () => written() !== before;
 }
