@@ -124,6 +124,8 @@ export class AppRenewal {
       await sleep(clock, CALM_MS);
       note(`${relative(process.cwd(), this.#changed)} has changed: the application starts anew`);
       this.#changed = null;
+      // That wait has a note of its own, and quick changes are not its reason.
+      sinceMs += await this.#untilHandedOver();
       await this.#renew();
       if (!this.#isUnfinished) sinceMs = clock.monotonicMs();
     }
@@ -132,7 +134,6 @@ export class AppRenewal {
 
   async #renew(): Promise<void> {
     const { hosts, unanswered } = this.#options;
-    await this.#untilHandedOver();
     const hasSpare = this.#hasSpare();
     this.#withOldCode = new Map(hosts.map((host) => [host, host.pid]));
     this.#isUnfinished = true;
@@ -201,17 +202,20 @@ export class AppRenewal {
   /**
    * After a change during a renewal a serving host may be handing its pools over, and finishing its responses. Neither it nor
    * the standby that takes the pools must be killed meanwhile. When it only finishes responses, a third host can get the code.
+   * Returns how long it has waited.
    */
-  async #untilHandedOver(): Promise<void> {
+  async #untilHandedOver(): Promise<number> {
     const { clock, serves, note } = this.#options;
     const isHandingOver = (host: WatchedHost): boolean =>
       this.#isLeaving(host)
         ? serves(host) || !this.#hasSpare()
         : this.#leaving.has(host) && host.pid !== null && serves(host) && !this.#ready.has(host);
-    const untilMs = clock.monotonicMs() + HANDOVER_MS;
+    const beganMs = clock.monotonicMs();
+    const untilMs = beganMs + HANDOVER_MS;
     const cancel = clock.after(NOTICED_MS, () => note(STILL_ENDS));
     while (this.#options.hosts.some(isHandingOver) && clock.monotonicMs() < untilMs) await sleep(clock, LOOK_MS);
     cancel();
+    return clock.monotonicMs() - beganMs;
   }
 
   /** Whether a standby can start anew now. */

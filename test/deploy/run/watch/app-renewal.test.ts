@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { AppRenewal, type WatchedHost } from "../../../../deploy/cli/run/watch/app-renewal.ts";
 import { systemClock } from "../../../../shared/system-clock.ts";
+import { HandClock } from "../../../host/replica/hand-clock.ts";
 import { quickClock } from "../../../quick-clock.ts";
 import { until } from "../../../until.ts";
 
@@ -344,4 +345,32 @@ test("the user hears that the code before still serves while each save overtakes
   renewal.changed("app.ts");
   await until(() => nowMs >= 15_000);
   expect(notes.filter((text) => text.includes("the code before still serves"))).toHaveLength(1);
+});
+
+test.each([
+  ["a host that does not end", true],
+  ["a standby that starts slowly", false],
+])("the terminal blames quick changes only if they are the reason: %s", async (_, isHeld) => {
+  const clock = new HandClock();
+  const notes: string[] = [];
+  const standby: WatchedHost = { pid: 1, renew: () => Object.assign(standby, { pid: standby.pid! + 1 }).pid > 0 };
+  // It hands its pool over, and never ends.
+  const primary: WatchedHost = { pid: 1, renew: () => (serving = standby) === standby };
+  let serving = primary;
+  const renewal = new AppRenewal({
+    clock,
+    hosts: [primary, standby],
+    serves: (one) => one === serving,
+    unanswered: async () => [],
+    successors: async () => "ready",
+    note: (text) => notes.push(text),
+  });
+  for (let saves = 0; saves < 5; saves += 1) {
+    renewal.changed("app.ts");
+    await clock.pass(500);
+    if (isHeld) renewal.ready(standby);
+    await clock.pass(5000);
+  }
+  expect(notes.some((text) => text.includes("has not ended yet"))).toBe(isHeld);
+  expect(notes.some((text) => text.includes("files change faster"))).toBe(!isHeld);
 });
