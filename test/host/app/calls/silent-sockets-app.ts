@@ -10,7 +10,7 @@ export default (async (app) => {
   void app.register(websocket);
   app.get("/early", { websocket: true }, (socket) => void socket);
   const own = new WebSocketServer({ noServer: true });
-  app.get("/by-hand", ({ raw }) => void own.handleUpgrade(raw, raw.socket, Buffer.alloc(0), () => undefined));
+  app.get("/by-hand", ({ raw }) => own.handleUpgrade(raw, raw.socket, Buffer.alloc(0), () => undefined));
   await app.after();
   app.post("/first", () => "");
   app.get("/quiet", { websocket: true }, () => undefined);
