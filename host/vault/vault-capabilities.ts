@@ -47,10 +47,12 @@ export const bucketRestOf = ({ pollMs }: Pick<VaultCapabilities, "pollMs">): Buc
 
 const SHORTEST_PROBE_MS = 500;
 const PROBE_MS = 1000;
+/** A standby abstains from a vote if its last probe is older than 2.5 s. */
+const LONGEST_PROBE_MS = 2000;
 
 /**
  * Returns the interval of the write probes. Each has a cost, but the last one must always be younger than half of
  * `storageMs` for callers that ask whether this host can write.
  */
 export const probeIntervalMs = ({ pollMs }: Pick<VaultCapabilities, "pollMs">, storageMs: number): number =>
-  Math.max(SHORTEST_PROBE_MS, Math.min(Math.max(PROBE_MS, pollMs), storageMs / 4));
+  Math.max(SHORTEST_PROBE_MS, Math.min(Math.max(PROBE_MS, pollMs), storageMs / 4, LONGEST_PROBE_MS));

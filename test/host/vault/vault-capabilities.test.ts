@@ -9,6 +9,7 @@ import {
 import { failoverSettings } from "../../../proxy/core/health/timing.ts";
 import { formatBucketUrl } from "../../../shared/vault/bucket-url.ts";
 import { TUNING } from "../../tuning.ts";
+import { inactivityThresholdMs } from "../../../host/voting/standby-vote.ts";
 
 const bucketWith = (pollMs: number): string =>
   formatBucketUrl({
@@ -44,4 +45,8 @@ describe.each([
       expect(2 * probeIntervalMs(share, storageMs)).toBeLessThanOrEqual(storageFreshMs);
     },
   );
+});
+
+test("the write probe of a standby is always fresh enough for a vote, however seldom it looks at a bucket", () => {
+  expect(probeIntervalMs({ pollMs: 60_000 }, 3_600_000)).toBeLessThan(inactivityThresholdMs(TUNING.health));
 });
