@@ -25,6 +25,7 @@ import type { Consistency } from "../commit/pool-access.ts";
 import type { IdempotencyKey } from "../store/store.ts";
 import { RequestHash } from "./body/request-hash.ts";
 import { identify, lineOf, scopedKey, type RequestIdentity } from "./request-identity.ts";
+import { asksForWebSocket } from "./http/asks-for-websocket.ts";
 
 export const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "QUERY"]);
 const FINAL_CODES: ReadonlySet<string> = new Set(["HS_NOT_PRIMARY", "HS_NOT_APPLIED", "HS_OUTCOME_UNKNOWN"]);
@@ -291,7 +292,7 @@ export class RequestScope {
 
   #misuse(name: string | null): string | null {
     const { method, headers } = this.#request;
-    if (method === "GET" && headers.upgrade?.toLowerCase() === "websocket")
+    if (method === "GET" && asksForWebSocket(headers))
       return "a WebSocket has many messages, so its writes take a key or null in place of the request";
     if (SAFE_METHODS.has(method)) return `a ${method} request must not write`;
     if (this.#reply.raw.writableEnded || this.answer.isSent) return tooLate(placeOfRoute(this.#request));

@@ -8,6 +8,7 @@ import type { FastifyReply } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { unseen } from "../../../shared/runtime/application-place.ts";
 import type { PoolCalls } from "./pool-calls.ts";
+import { asksForWebSocket } from "../http/asks-for-websocket.ts";
 
 interface HeldScope {
   readonly calls: PoolCalls;
@@ -90,7 +91,7 @@ const OF_WEBSOCKET_MS = 250;
 
 /** Answers with a failure that nobody handles, if the handler does not end its answer: it would have done so in `then`, without a `catch`. */
 export function failIfUnanswered(reply: FastifyReply, scope: HeldScope, clock: Clock): void {
-  const isWebSocket = (): boolean => reply.sent && reply.request.headers.upgrade?.toLowerCase() === "websocket";
+  const isWebSocket = (): boolean => reply.sent && asksForWebSocket(reply.request.headers);
   const cancel = clock.after(isWebSocket() ? OF_WEBSOCKET_MS : UNANSWERED_MS, () => {
     const slip = isHeld(reply) ? null : scope.calls.takeSlip();
     if (!slip?.failure) return;

@@ -2,6 +2,7 @@
 import type { Socket } from "node:net";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "../../../../shared/clock.ts";
+import { asksForWebSocket } from "../../http/asks-for-websocket.ts";
 
 export const SILENT_MS = 5000;
 
@@ -77,13 +78,11 @@ export function watchSilentRoutes(
       const watch = watches.get(request);
       // A promise may take as long as it likes.
       if (result !== undefined) watch?.end();
-      else if (watch !== undefined) watch.by = isWebSocket(request) ? "handshake" : "handler";
+      else if (watch !== undefined) watch.by = asksForWebSocket(request.headers) ? "handshake" : "handler";
       return result;
     };
   });
 }
-
-const isWebSocket = ({ headers }: FastifyRequest): boolean => headers.upgrade?.toLowerCase() === "websocket";
 
 /** A handler may answer an upgrade on the connection itself, of which its reply knows nothing. */
 function watchUpgrade({ headers, raw }: FastifyRequest): () => boolean {
