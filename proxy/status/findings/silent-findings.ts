@@ -106,7 +106,7 @@ function startHost({ id, reason, version }: HostStatus, { startCommand }: Around
 }
 
 const STARTS =
-  "It is starting. On a new disk or after a restart of its machine it first looks whether another host with its id runs, with a bucket for up to 91 s.";
+  "It is starting. On a new disk or after a restart of its machine it first looks whether another host with its id runs. The doctor says for how long.";
 const AWAITS_VAULT = "It runs, and takes requests as soon as it can use the vault. On its machine:";
 
 /** Reasons of a host that needs no start. */
