@@ -25,7 +25,7 @@ import type { Consistency } from "../commit/pool-access.ts";
 import type { IdempotencyKey } from "../store/store.ts";
 import { RequestHash } from "./body/request-hash.ts";
 import { identify, lineOf, scopedKey, type RequestIdentity } from "./request-identity.ts";
-import { asksForWebSocket } from "./http/asks-for-websocket.ts";
+import { asksForWebSocket } from "./calls/responses/asks-for-websocket.ts";
 
 export const SAFE_METHODS: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS", "TRACE", "QUERY"]);
 const FINAL_CODES: ReadonlySet<string> = new Set(["HS_NOT_PRIMARY", "HS_NOT_APPLIED", "HS_OUTCOME_UNKNOWN"]);

@@ -8,7 +8,7 @@ import type { FastifyReply } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { unseen } from "../../../shared/runtime/application-place.ts";
 import type { PoolCalls } from "./pool-calls.ts";
-import { asksForWebSocket } from "../http/asks-for-websocket.ts";
+import { asksForWebSocket } from "./responses/asks-for-websocket.ts";
 
 interface HeldScope {
   readonly calls: PoolCalls;

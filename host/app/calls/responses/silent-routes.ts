@@ -2,7 +2,7 @@
 import type { Socket } from "node:net";
 import type { FastifyInstance, FastifyReply, FastifyRequest } from "fastify";
 import type { Cancel, Clock } from "../../../../shared/clock.ts";
-import { asksForWebSocket } from "../../http/asks-for-websocket.ts";
+import { asksForWebSocket } from "./asks-for-websocket.ts";
 
 export const SILENT_MS = 5000;
 
