@@ -20,6 +20,7 @@ import type {
   StepInputs,
 } from "./state.ts";
 import {
+  endOfRange,
   findLoss,
   verifyRecords,
   evaluateListing,
@@ -69,7 +70,7 @@ export function stepStandby(state: ReplicaState, phase: Standby, event: ReplicaE
       );
     case "applied":
       if (activity.type !== "applying" || activity.call !== event.call) return noChange(state);
-      return onApplied(state, event, activity.fullAtMs, now);
+      return onApplied(state, event, activity, now);
     default:
       return noChange(state);
   }
@@ -182,7 +183,8 @@ function onVerified(
   if (lost !== null) return noChange(waitForReenrol(state, lost));
   const loss = findLoss(steps);
   if (loss === 0) return onLoss(state, slotAfter(state.applied), found, now);
-  if (steps.length > 0) return apply(state, loss < 0 ? steps : steps.slice(0, loss), found);
+  if (loss > 0) return apply(state, steps.slice(0, loss), found, false);
+  if (steps.length > 0) return apply(state, steps, found, stop.type === "end");
   switch (stop.type) {
     case "end":
     case "gone":
@@ -217,7 +219,7 @@ function onLoss(state: ReplicaState, at: Slot, { checkpoints }: TimedListing, no
 function onApplied(
   state: ReplicaState,
   { head, failure }: ReplicaEvent & { type: "applied" },
-  fullAtMs: number | null,
+  { listing, isWhole }: Activity & { type: "applying" },
   now: number,
 ): ReplicaStep {
   if (failure !== null) {
@@ -225,8 +227,11 @@ function onApplied(
     return onDivergence(moved, slotAfter(head), failure, now);
   }
   const moved = advanceTo(state, head);
-  if (fullAtMs === null) return list(moved, 0);
-  return gather({ ...moved, completeUntilMs: fullAtMs }, Math.max(now, fullAtMs + GATHER_MS));
+  const next = slotAfter(head);
+  // A listing costs as much as the backlog is long. With one for each read, a standby far behind would never catch up.
+  if (isWhole && listing.slots.includes(next)) return read(moved, listing, next, endOfRange(listing, next), 0);
+  if (listing.slots.some((at) => at >= next)) return list(moved, 0);
+  return gather({ ...moved, completeUntilMs: listing.atMs }, Math.max(now, listing.atMs + GATHER_MS));
 }
 
 /**
@@ -335,12 +340,15 @@ function read(state: ReplicaState, found: TimedListing, from: Slot, to: Slot, tr
   );
 }
 
-function apply(state: ReplicaState, steps: RecordsVerdict["steps"], found: TimedListing): ReplicaStep {
-  const last = steps.at(-1)?.head.slot ?? slot(0);
-  const more = found.slots.some((at) => at > last);
+function apply(
+  state: ReplicaState,
+  steps: RecordsVerdict["steps"],
+  listing: TimedListing,
+  isWhole: boolean,
+): ReplicaStep {
   return act(
     { ...state, namedSuccessor: namedSuccessorIn(steps) ?? state.namedSuccessor },
-    (call) => ({ type: "applying", call, fullAtMs: more ? null : found.atMs }),
+    (call) => ({ type: "applying", call, listing, isWhole }),
     (call) => ({ type: "apply", call, steps }),
   );
 }

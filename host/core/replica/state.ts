@@ -136,8 +136,8 @@ export type Activity =
   | { readonly type: "idle"; readonly untilMs: number; readonly tries: number; readonly gathers?: true }
   | { readonly type: "listing"; readonly call: number; readonly tries: number }
   | { readonly type: "reading"; readonly call: number; readonly listing: TimedListing; readonly tries: number }
-  /** `fullAtMs`: time of the listing whose last record this applies; `null`: the listing showed more. */
-  | { readonly type: "applying"; readonly call: number; readonly fullAtMs: number | null };
+  /** `isWhole`: it applies all records of its read, so nothing puts the listing in doubt. */
+  | { readonly type: "applying"; readonly call: number; readonly listing: TimedListing; readonly isWhole: boolean };
 
 /** A listing and its time. */
 export type TimedListing = JournalListing & { readonly atMs: number };

@@ -1,5 +1,6 @@
 /** Following the journal, restoring, and taking over without an order. */
 import { describe, expect, test } from "vitest";
+import { MAX_RANGE_RECORDS } from "../../../../host/core/replica/journal-listing.ts";
 import { nextTickAtMs } from "../../../../host/core/replica/next-tick.ts";
 import type { BootId } from "../../../../shared/ids.ts";
 import { slot } from "../../../../shared/position.ts";
@@ -37,6 +38,39 @@ describe("a standby that follows the journal", () => {
     script.readFrom(chain);
     script.applied();
     expect(script.state.applied).toEqual(chain.head);
+  });
+
+  test("reads a long backlog from one listing, and counts the age of that listing as its lag", () => {
+    const chain = history(2 + 3 * MAX_RANGE_RECORDS);
+    const script = following(chain, 2);
+    script.listed(chain.records.slice(1).map(({ record }) => record.header.slot));
+    const ranges = Array.from({ length: 3 }, () => {
+      const { from, to } = script.asked("read");
+      expect(reportOf(script.state, script.now).lagMs).toBe(Number.MAX_SAFE_INTEGER);
+      script.now += 1000;
+      script.readFrom(chain);
+      script.applied();
+      return [from, to];
+    });
+    expect(ranges).toEqual([
+      [3, 66],
+      [67, 130],
+      [131, 194],
+    ]);
+    expect(script.state.applied).toEqual(chain.head);
+    expect(reportOf(script.state, script.now).lagMs).toBe(3000);
+  });
+
+  test("lists again before it judges a gap in a listing, or a listed record that is gone", () => {
+    const chain = history(6);
+    const gap = following(chain, 2);
+    gap.listed([2, 3, 4, 6]);
+    gap.readFrom(chain);
+    expect(gap.applied()).toMatchObject([{ type: "list", from: 4 }]);
+    const gone = following(chain, 2);
+    gone.listed([2, 3, 4, 5, 6]);
+    gone.read(chain.records.slice(2, 4), { type: "absent" });
+    expect(gone.applied()).toMatchObject([{ type: "list", from: 4 }]);
   });
 
   test("reports as its lag the age of the last listing that it has applied, even when the journal never rests", () => {
