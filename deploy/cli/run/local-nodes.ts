@@ -228,7 +228,8 @@ export class LocalNodes {
   #tell(news: LogSummary, node: LocalNode): void {
     if (news.verdict !== undefined && this.#starting.has(news.verdict)) return;
     // That a host is away while it starts with new code is no trouble.
-    if (this.#hosts.some(({ id, isRenewed }) => isRenewed && (id === news.verdict || news.isOfHandover))) return;
+    if (this.#hosts.some(({ id, isRenewed }) => isRenewed && (id === news.verdict || news.isOfHandover)))
+      return this.#shown.leaveOut(news);
     // The former code lacks the schema entries that the new one has just run. And its own error may be repaired by now.
     if (node.isLeaving && (news.isUnfit || news.loadError !== undefined)) return;
     this.#shown.tell(news, node.id, (text) => this.#options.onSummary({ ...news, text }, node));

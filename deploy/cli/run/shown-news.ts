@@ -94,6 +94,11 @@ export class ShownNews {
     else tellNow();
   }
 
+  /** Notes news that is not shown on purpose. A host that starts later reports the same epoch, which is no news then. */
+  leaveOut({ epoch }: LogSummary): void {
+    if (epoch) this.#isNewEpoch(epoch);
+  }
+
   /** After a change of the code the same error is news. */
   forgetTexts(): void {
     this.#texts.clear();
@@ -121,11 +126,7 @@ export class ShownNews {
   textOf({ text, epoch, lasting, isSingle, cause = text }: LogSummary): string | null {
     if (lasting?.over) return this.#lasting.delete(lasting.of) ? text : null;
     if (lasting) this.#lasting.add(lasting.of);
-    if (epoch) {
-      const shown = this.#epochs.get(epoch.of) ?? 0;
-      this.#epochs.set(epoch.of, Math.max(shown, epoch.number));
-      return epoch.number > shown ? text : null;
-    }
+    if (epoch) return this.#isNewEpoch(epoch) ? text : null;
     return this.#textAgain(text, cause, isSingle ? MOST_SINGLE : 1);
   }
 
@@ -147,6 +148,12 @@ export class ShownNews {
     this.#prints.count += 1;
     if (this.#prints.count <= MOST_PRINTS) return `${node} | ${line}`;
     return this.#prints.count === MOST_PRINTS + 1 ? "the application prints more: see the logs of the hosts" : null;
+  }
+
+  #isNewEpoch({ of, number }: NonNullable<LogSummary["epoch"]>): boolean {
+    const shown = this.#epochs.get(of) ?? 0;
+    this.#epochs.set(of, Math.max(shown, number));
+    return number > shown;
   }
 
   #noteStart(end: "failed" | "answers"): void {

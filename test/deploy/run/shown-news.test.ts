@@ -37,6 +37,17 @@ it("up shows the same event from several nodes once", async () => {
   expect(shown.textOf(down)).toBe(down.text);
 });
 
+it("up --watch does not show the fence of a handover when a third host reports it later", () => {
+  const shown = new ShownNews(new HandClock());
+  const fence = (epoch: number, node: string) => {
+    const line = { level: 30, msg: "newest fence", pool: "main", epoch, owner: "host-b", slot: 9 };
+    return summarizeLine(JSON.stringify(line), node)!;
+  };
+  shown.leaveOut(fence(2, "host-b"));
+  expect(shown.textOf(fence(2, "host-c"))).toBeNull();
+  expect(shown.textOf(fence(3, "host-c"))).toContain("epoch 3");
+});
+
 it("up leaves a flood of prints to the logs, and says so once", async () => {
   const clock = new HandClock();
   const shown = new ShownNews(clock);
