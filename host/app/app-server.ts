@@ -40,6 +40,7 @@ import { appFailure } from "./app-failure.ts";
 import { AppPool } from "./app-pool.ts";
 import { CheckedDbs } from "./calls/checked-dbs.ts";
 import { discard, failIfUnanswered, followsStream, holdAnswer, isHeld, withdrawSuccess } from "./calls/held-answer.ts";
+import { asksForWebSocket } from "./calls/responses/asks-for-websocket.ts";
 import { deferReady } from "./calls/defer-ready.ts";
 import { staleEpochError } from "./calls/stale-epoch.ts";
 import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
@@ -300,6 +301,7 @@ function installScopes(fastify: FastifyInstance, parts: ScopeParts): void {
   });
   fastify.addHook("onError", (request, reply, error, done) => {
     slips.explain(error);
+    if (asksForWebSocket(request.headers)) slips.explainHandshake(error);
     removeInvalidHeaders(reply);
     // Fastify cannot send the error then, and would blame a missing `return`.
     if (reply.raw.headersSent && !reply.sent) reply.log = reply.log.child({}, { level: "error" });

@@ -55,6 +55,10 @@ export const JSON_EMPTY = "a result of the application loses its content";
 export const SOCKET_UNAWAITED = "a listener of a WebSocket did not await a call of the pool";
 export const VALUES_MISSING = "an SQL statement of the application got too few values: SQLite took NULL for the others";
 
+const NO_SOCKET = /^\w+\.(?:on|once|send|close|addEventListener) is not a function$/;
+const NO_PLUGIN =
+  'A route gets a socket only with { websocket: true }, and after await app.register(import("@fastify/websocket"))';
+
 /** The pools of a thread share its modules, so one of them searches each file for hooks. */
 const searchedFiles = new Set<string>();
 /** A response waits for the search. The first response of the next route continues it. */
@@ -97,6 +101,11 @@ export class SlipLog {
   explain(error: unknown): void {
     if (!this.#hasSchema && error instanceof Error && /^no such table: \S+$/.test(error.message))
       error.message += `. The application ${NO_SCHEMA}`;
+  }
+
+  /** Without its plugin, the function of a WebSocket route gets the request in place of the socket. */
+  explainHandshake(error: unknown): void {
+    if (error instanceof TypeError && NO_SOCKET.test(error.message)) error.message += `. ${NO_PLUGIN}`;
   }
 
   /** `request`: a text for a WebSocket; `null` for a timer or a listener. */

@@ -9,6 +9,7 @@ export const schema = [];
 export default (async (app) => {
   void app.register(websocket);
   app.get("/early", { websocket: true }, (socket) => void socket);
+  app.get("/listening", { websocket: true }, (socket) => void socket.on("message", () => undefined));
   const own = new WebSocketServer({ noServer: true });
   app.get("/by-hand", ({ raw }) => own.handleUpgrade(raw, raw.socket, Buffer.alloc(0), () => undefined));
   await app.after();

@@ -20,3 +20,12 @@ it("the log names a hook without `done` and a route before its plugin, but no We
   });
   for (const { place } of careless.logged) expect(place).toContain("silent-sockets-app.ts:");
 });
+
+it("the log says what a route needs that gets the request in place of its socket", async () => {
+  const socket = new WebSocket(`${careless.address}/listening`);
+  await once(socket, "error");
+  await until(() => careless.logged.some(({ err }) => err !== undefined));
+  expect(careless.logged.flatMap(({ err }) => err?.message ?? [])).toEqual([
+    expect.stringMatching(/^socket\.on is not a function\. .* after await app\.register/),
+  ]);
+});
