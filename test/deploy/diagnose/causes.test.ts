@@ -315,6 +315,12 @@ test("the doctor's first cure gives a host that can take over, if each host lack
   expect([second?.level, second?.cause]).toEqual(["warning", null]);
 });
 
+test("the doctor asks for no further host while the only standby takes over, as it does again and again at a full vault", () => {
+  const taking = { ...standby, report: report({}, { role: "taking-over" }) };
+  const texts = diagnose(facts({ hosts: [primary, taking] })).map(({ text }) => text);
+  expect(texts.filter((text) => text.includes("take it over"))).toEqual([]);
+});
+
 test("a primary that has lost its copy gets no switchover as its cure, since that may have no target", () => {
   const lost = report({ host: "host-a" }, { serving: true, alarm: "HS_DATA_UNSUITABLE: gone" });
   const findings = diagnose(facts({ hosts: [{ ...primary, report: lost }, standby] }));

@@ -155,6 +155,8 @@ function successors({ id }: PoolConfig, facts: DoctorFacts): readonly FindingLin
     const unfit = ineligibilityOf(report, rules) ?? vaultProblemOf(report, config.health.storageMs);
     return [{ host: host.id, unfit, alarm: entry?.alarm ?? null, lagMs: entry?.lagMs ?? 0 }];
   });
+  // One host takes over from the other. The findings of the view say what holds it up, and no host is missing.
+  if (serving.size > 1 && others.length === 0) return [];
   const wantedHosts = config.hosts.filter((host) => host.candidate && exclusionReason(decisions, host.id) === null);
   const several = config.hosts.filter(({ candidate }) => candidate).length > 1;
   const nobody = several && !others.some(({ unfit }) => unfit === null);
