@@ -125,7 +125,8 @@ test("pool list tells nobody to forget a pool without data, which the command wo
 test("the doctor does not guess that a newer pool stands for one whose line was deleted", () => {
   const unconfigured = [ORDERS, { ...ORDERS, pool: parsePoolId("blog") }];
   const findings = diagnose(facts({ vault: { ...seen, unconfigured } }));
-  const { mend } = findings.find(({ text }) => text.includes("pool blog"))!;
+  const { text: said, mend } = findings.find(({ text }) => text.includes("pool blog"))!;
+  expect(said).toMatch(/; pool main is newer, but may stand for another old pool$/);
   expect(mend).toMatch(/; if main is another pool, leave it as it is, and add the former entry of blog /);
   expect(mend).toContain("hotspare restore --pool blog");
 });

@@ -116,8 +116,13 @@ function unconfigured(lost: UnconfiguredPool, vault: Seen, facts: DoctorFacts): 
       unconfiguredAdvice(lost, ONE_OF_SEVERAL, place),
     );
   }
-  const what = stateOf(newer.pool, facts) === "serving" ? "serves now" : "takes its place";
   const advice = unconfiguredAdvice(lost, newer.pool, place);
+  // Nor does it say for which of several old pools a new one stands.
+  const isRival = (other: UnconfiguredPool): boolean =>
+    other !== lost && other.hasData && successorsOf(other, vault, facts).includes(newer);
+  if (vault.unconfigured.some(isRival))
+    return lastingError(SUBJECT, `${text}; pool ${newer.pool} is newer, but may stand for another old pool`, advice);
+  const what = stateOf(newer.pool, facts) === "serving" ? "serves now" : "takes its place";
   return lastingError(SUBJECT, `${text}; pool ${newer.pool}, which ${what}, is newer`, advice);
 }
 
