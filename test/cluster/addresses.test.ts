@@ -21,19 +21,6 @@ let cluster: AddressCluster;
 const movedFrom = (last: string): Promise<void> =>
   until(() => cluster.machinesWith().some((machine) => machine !== last), { everyMs: 20 });
 
-/** Starts these machines, and clients that repeat nothing. Returns the chosen machine, which has the address. */
-async function startWithHolder(machines: readonly string[], isChosen: (machine: string) => boolean): Promise<string> {
-  for (const part of ["host", "proxy"] as const) for (const machine of machines) cluster.start(part, machine);
-  await until(() => machines.every((machine) => cluster.isReady(machine)), { everyMs: 100 });
-  const holder = machines.find((machine) => isChosen(machine)) ?? "";
-  cluster.start("helper", holder);
-  await cluster.settled();
-  for (const machine of machines) if (machine !== holder) cluster.start("helper", machine);
-  await cluster.write({ attemptMs: 60_000 });
-  await cluster.written(500);
-  return holder;
-}
-
 const FAULTS = {
   "the proxy is killed": {
     begin: (at: string) => cluster.signal("proxy", at, "SIGKILL"),
@@ -205,7 +192,7 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
 
   it("notice nothing when the standby of two machines is cut off", LONG, async () => {
     cluster = new AddressCluster({ machines: ["1", "2"] });
-    const holder = await startWithHolder(["1", "2"], (machine) => cluster.primaryOf("1") === `host-${machine}`);
+    const holder = await cluster.startWithHolder((machine) => cluster.primaryOf("1") === `host-${machine}`);
     const lost = holder === "1" ? "2" : "1";
     cluster.cutFromNodes(lost);
     await until(() => cluster.ask(lost, "/api/v1/status").includes("as if it were cut off"), { everyMs: 100 });
@@ -216,7 +203,7 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
 
   it("notice nothing when only the link between their machine and a standby is cut", LONG, async () => {
     cluster = new AddressCluster();
-    const holder = await startWithHolder(MACHINES, (machine) => cluster.primaryOf("1") === `host-${machine}`);
+    const holder = await cluster.startWithHolder((machine) => cluster.primaryOf("1") === `host-${machine}`);
     const lost = holder === "1" ? "2" : "1";
     const before = cluster.log("proxy", lost).length;
     cluster.cutFromNodes(lost, [holder]);
@@ -228,7 +215,7 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
 
   it("notice nothing at the last proxy of three while its host takes over", LONG, async () => {
     cluster = new AddressCluster();
-    const holder = await startWithHolder(["2", "3"], (machine) => cluster.primaryOf("2") !== `host-${machine}`);
+    const holder = await cluster.startWithHolder((machine) => cluster.primaryOf("2") !== `host-${machine}`, ["2", "3"]);
     cluster.lan.cut(holder === "2" ? "3" : "2");
     await cluster.signal("host", holder === "2" ? "3" : "2", "SIGKILL");
     await cluster.written();

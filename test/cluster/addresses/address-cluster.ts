@@ -22,6 +22,8 @@ const APART = "4";
 const CLIENTS = "clients";
 export const HELPER = join(root, "deploy/systemd/address-helper.pl");
 const WRITER = join(root, "test/cluster/addresses/writer-main.ts");
+const STORE = join(root, "test/cluster/addresses/store-main.ts");
+const STORE_PORT = 9000;
 
 export type Part = "proxy" | "host" | "helper" | "member";
 
@@ -41,6 +43,8 @@ export interface AddressShape {
   readonly hostApart?: boolean;
   /** Keeps the vault on the disks of the hosts' machines. `makeVault` makes it. */
   readonly onMembers?: boolean;
+  /** Keeps the vault in a bucket on a machine of its own. `makeVault` makes it, with the credentials of the environment. */
+  readonly inBucket?: boolean;
   /** The command that moves the addresses, in place of the helpers. */
   readonly move?: readonly string[];
   /** Another program that moves the address in place of the helpers. */
@@ -55,6 +59,7 @@ export class AddressCluster {
   readonly #machines: readonly string[];
   readonly #hosts: readonly string[];
   readonly #onMembers: boolean;
+  readonly #inBucket: boolean;
   readonly #mover: Mover | undefined;
   readonly #way: string;
   readonly #running = new Map<string, ChildProcess>();
@@ -69,11 +74,13 @@ export class AddressCluster {
     extra = "",
     hostApart = false,
     onMembers = false,
+    inBucket = false,
     mover,
     move,
   }: AddressShape = {}) {
     this.#mover = mover;
     this.#onMembers = onMembers;
+    this.#inBucket = inBucket;
     this.#way = move === undefined ? "on: eth0" : `move: ${JSON.stringify(move)}`;
     this.#hosts = hostApart ? [APART] : machines;
     this.#machines = machines;
@@ -81,12 +88,13 @@ export class AddressCluster {
     this.addresses = Array.from({ length: addresses }, (_, at) => this.lan.floating(at + 1, version));
     writeFileSync(this.config, this.#yaml(extra));
     mkdirSync(join(this.folder, "vault"));
-    runProgram(process.execPath, [MAIN, "init", "--yes", "--config", this.config]);
+    if (!inBucket) runProgram(process.execPath, [MAIN, "init", "--yes", "--config", this.config]);
   }
 
-  /** Makes a vault on the disks of the machines, which needs their members. */
+  /** Makes a vault in a bucket or on the disks of the machines, which needs the store or their members. */
   async makeVault(): Promise<void> {
-    for (const machine of this.#hosts) this.start("member", machine);
+    if (this.#inBucket) await this.#startStore();
+    else for (const machine of this.#hosts) this.start("member", machine);
     const [first = ""] = this.#hosts;
     await until(() => !this.command(first, "init", "--yes", "--json").includes('"vaultId":null'), { everyMs: 50 });
   }
@@ -94,6 +102,19 @@ export class AddressCluster {
   startAll(): void {
     for (const machine of this.#hosts) this.start("host", machine);
     for (const machine of this.#machines) for (const part of ["helper", "proxy"] as const) this.start(part, machine);
+  }
+
+  /** Starts the nodes of these machines, and clients that repeat nothing. Returns the chosen machine, which has the address. */
+  async startWithHolder(isChosen: (machine: string) => boolean, machines = this.#machines): Promise<string> {
+    for (const part of ["host", "proxy"] as const) for (const machine of machines) this.start(part, machine);
+    await until(() => machines.every((machine) => this.isReady(machine)), { everyMs: 100 });
+    const holder = machines.find((machine) => isChosen(machine)) ?? "";
+    this.start("helper", holder);
+    await this.settled();
+    for (const machine of machines) if (machine !== holder) this.start("helper", machine);
+    await this.write({ attemptMs: 60_000 });
+    await this.written(500);
+    return holder;
   }
 
   start(part: Part, machine: string, helper = HELPER): void {
@@ -230,6 +251,12 @@ export class AddressCluster {
     else rmSync(this.folder, { recursive: true, force: true });
   }
 
+  async #startStore(): Promise<void> {
+    const command = [process.execPath, STORE, this.lan.address(APART), String(STORE_PORT)];
+    this.#spawn("store", [...this.lan.launcher(APART), ...command], {});
+    await until(() => readWholeLines(join(this.folder, "store.log")).includes("listening"), { everyMs: 50 });
+  }
+
   #spawn(name: string, command: readonly string[], env: Readonly<Record<string, string>>, talks = false): ChildProcess {
     const [program = "", ...args] = command;
     const log = openSync(join(this.folder, `${name}.log`), "a");
@@ -247,12 +274,19 @@ export class AddressCluster {
     return `addresses: [${this.addresses.map((ip) => `{ ip: "${ip}/${ip.includes(":") ? 128 : 32}", ${this.#way} }`).join(", ")}]`;
   }
 
+  #vault(): string {
+    const endpoint = `http://${this.lan.address(APART)}:${STORE_PORT}`;
+    if (this.#inBucket) return `s3: { bucket: vaults, region: nowhere, endpoint: "${endpoint}", pathStyle: true }`;
+    const members = this.#onMembers ? `, members: [${this.#hosts.map((one) => `host-${one}`).join(", ")}]` : "";
+    return `directory: ${this.folder}/vault${members}`;
+  }
+
   #yaml(extra: string): string {
     const at = (machine: string, port: number): string => `"${this.lan.address(machine)}:${port}"`;
     return [
       "cluster: addresses",
       `secret: { file: ${this.folder}/cluster.key }`,
-      `vault: { directory: ${this.folder}/vault${this.#onMembers ? `, members: [${this.#hosts.map((one) => `host-${one}`).join(", ")}]` : ""} }`,
+      `vault: { ${this.#vault()} }`,
       'tokens: [{ id: everybody, sha256: none, spaces: "*", rights: [read, write, manage] }]',
       ...(this.#mover === undefined ? [this.#floating()] : []),
       "proxies:",

@@ -56,9 +56,9 @@ export class FakeStore {
   /** Returns the code with which it refuses a request of that access key; `null`: it does not. */
   forbids: (method: string, accessKey: string) => string | null = () => null;
 
-  static async start(): Promise<FakeStore> {
+  static async start({ host = "127.0.0.1", port = 0 } = {}): Promise<FakeStore> {
     const store = new FakeStore();
-    await new Promise<void>((resolve) => store.#server.listen(0, "127.0.0.1", resolve));
+    await new Promise<void>((resolve) => store.#server.listen(port, host, resolve));
     return store;
   }
 
@@ -67,12 +67,12 @@ export class FakeStore {
   }
 
   get place(): BucketUrl {
-    const { port } = this.#server.address() as AddressInfo;
+    const { address, port } = this.#server.address() as AddressInfo;
     return {
       bucket: "vaults",
       prefix: "demo",
       region: "nowhere",
-      endpoint: `http://127.0.0.1:${port}`,
+      endpoint: `http://${address}:${port}`,
       pathStyle: true,
       encryption: null,
       credentials: null,
