@@ -13,7 +13,7 @@ import type { AddressEvent } from "./addresses/address-events.ts";
 import type { GossipRules, GossipState } from "./gossip/gossip-state.ts";
 import type { HostHealth, Verdict } from "./health/host-health.ts";
 import type { PeerState } from "./gossip/peers.ts";
-import { waitingSinceMs, type PoolServiceState, type PoolView } from "./failover/pool-view.ts";
+import { followsRelease, waitingSinceMs, type PoolServiceState, type PoolView } from "./failover/pool-view.ts";
 
 export type ChangeEvent =
   | {
@@ -210,7 +210,8 @@ export function poolEvents(
     const isLate = overtaken?.epoch === after.epoch - 1 && nowMs < overtaken.untilMs;
     const phases = phasesOf(isLate ? { ...before, incident: overtaken.incident } : before, nowMs);
     const entry = entryOf(hosts.get(claim.host)?.report?.body.pools ?? [], pool);
-    const planned = phases !== null && entry?.isHandedOver === true && ({ isHandedOver: true } as const);
+    const isHandover = entry?.isHandedOver === true || followsRelease(after, claim.fence);
+    const planned = phases !== null && isHandover && ({ isHandedOver: true } as const);
     const isOld = before.incident !== null && after.fenceSinceMs <= before.incident.detectedMs;
     const same = isOld && before.fence?.id === claim.fence.id && ({ isSameTerm: true } as const);
     events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases, ...planned, ...same });

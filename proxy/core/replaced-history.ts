@@ -47,7 +47,14 @@ export function learnReplacedHistory(
   if (proven === undefined || view.replaced.includes(proven.id)) return view;
   if (fence === null || fence.id !== asked || proven.epoch > fence.epoch) return view;
   const replaced = [...view.replaced, fence.id].slice(-MAX_REPLACED);
-  const fresh = { order: null, tried: [], standbyVotes: [], idleSinceMs: null, incident: null, fenceSinceMs: nowMs };
+  const fresh = {
+    order: null,
+    standbyVotes: [],
+    idleSinceMs: null,
+    incident: null,
+    release: null,
+    fenceSinceMs: nowMs,
+  };
   if (claim !== null && claim.fence.id !== fence.id) return { ...view, ...fresh, replaced, fence: claim.fence };
   return { ...view, ...fresh, replaced, fence: proven, claim: null, epoch: proven.epoch - 1 };
 }

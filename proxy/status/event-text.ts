@@ -28,7 +28,8 @@ export function eventText(event: ChangeEvent): EventText {
           `${host} still serves ${pool} in epoch ${epoch}; this proxy had missed it for ${spanText(phases.totalMs)}`,
         );
       // A pool in its first epoch has lost no primary.
-      const how = phases === null || epoch === 1 ? "" : `, ${spanText(phases.totalMs)} after the first sign of trouble`;
+      const since = event.isHandedOver === true ? "the last primary began to hand over" : "the first sign of trouble";
+      const how = phases === null || epoch === 1 ? "" : `, ${spanText(phases.totalMs)} after ${since}`;
       return told("ok", `${host} serves ${pool} in epoch ${epoch}${how}`);
     }
     case "verdict": {

@@ -124,6 +124,8 @@ export interface PoolView {
   readonly hung: ReadonlyMap<NodeId, number>;
   /** Times of the last changes of the newest fence, without those that turned out to be handovers. */
   readonly takeoversMs: readonly number[];
+  /** The last release that a report has shown: the epoch that it ended, and the host that it named. */
+  readonly release: { readonly epoch: number; readonly successor: string } | null;
   /** The latest log time in any report. */
   readonly logTimeMs: number;
   /** Fences that were proved to be outside the vault's history (`replaced-history.ts`). The proxy ignores hosts that still report them. */
@@ -148,6 +150,7 @@ export const newPoolView = (pool: PoolId, nowMs: number): PoolView => ({
   peerOrder: null,
   hung: new Map(),
   takeoversMs: [],
+  release: null,
   logTimeMs: 0,
   replaced: [],
 });
@@ -160,15 +163,30 @@ export function learnReport(view: PoolView, report: HostReport, sentMs: number, 
   if (entry === null) return view;
   const timed = entry.logTimeMs > view.logTimeMs ? { ...view, logTimeMs: entry.logTimeMs } : view;
   if (entry.fence === null) return timed;
-  const known = learnFence(timed, entry.fence, nowMs);
+  const known = learnRelease(learnFence(timed, entry.fence, nowMs), entry);
   const claimed = claimedFence(report, view.pool);
   if (claimed === null) return known;
   const served = learnClaim(known, report.host as NodeId, claimed, sentMs);
   // Only the host that serves says how it got the pool, and the fence may have been known before that.
-  return entry.isHandedOver === true && served.fence?.id === claimed.id
-    ? { ...served, takeoversMs: forgetTakeover(served.takeoversMs, served.fenceSinceMs) }
-    : served;
+  return entry.isHandedOver === true ? asHandover(served, claimed) : served;
 }
+
+/** Hosts report a release only until they know the next fence, which may be before that one serves. */
+function learnRelease(view: PoolView, { fence, successor = null }: PoolReport): PoolView {
+  if (successor === null || fence === null || fence.id !== view.fence?.id) return view;
+  const isKnown = view.release?.epoch === fence.epoch && view.release.successor === successor;
+  return isKnown ? view : { ...view, release: { epoch: fence.epoch, successor } };
+}
+
+/**
+ * Returns whether the release before this fence has named its owner. A proxy orders a successor that is slow, and then
+ * neither the answer to the order nor the reason of the term need say that it was a handover.
+ */
+export const followsRelease = ({ release }: PoolView, { epoch, owner }: FenceMessage): boolean =>
+  release?.epoch === epoch - 1 && release.successor === owner;
+
+const asHandover = (view: PoolView, { id }: FenceMessage): PoolView =>
+  view.fence?.id === id ? { ...view, takeoversMs: forgetTakeover(view.takeoversMs, view.fenceSinceMs) } : view;
 
 /** Returns the host's own fence under which it reports to serve. */
 export function claimedFence(report: HostReport, pool: PoolId): FenceMessage | null {
@@ -212,7 +230,8 @@ export function learnClaim(view: PoolView, host: NodeId, fence: FenceMessage, le
   const newest = view.fence === null || fence.epoch >= view.fence.epoch ? fence : view.fence;
   // Its takeover has ended the loss of the earlier primary. What is wrong with this host has a cause of its own.
   const incident = newest === fence ? null : view.incident;
-  return { ...view, epoch: fence.epoch, claim, fence: newest, incident };
+  const served = { ...view, epoch: fence.epoch, claim, fence: newest, incident };
+  return followsRelease(view, fence) ? asHandover(served, fence) : served;
 }
 
 const sameFence = (a: FenceMessage | undefined, b: FenceMessage): boolean => a?.id === b.id;

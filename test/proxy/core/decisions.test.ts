@@ -2,7 +2,9 @@
 import { describe, expect, it } from "vitest";
 import type { Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import { NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
-import { A, B, C, fence, primary, report, RULES, SELF, World } from "./world.ts";
+import { followsLoss } from "../../../proxy/core/change-events.ts";
+import { eventText } from "../../../proxy/status/event-text.ts";
+import { A, B, C, fence, MAIN, primary, report, RULES, SELF, World } from "./world.ts";
 
 const BY = { by: "anna", atMs: 0, reason: "disks" };
 const out = (...nodes: readonly string[]): Decisions => ({
@@ -136,6 +138,32 @@ describe("after a handover by the primary", () => {
 
   it("the named successor is ordered when it does not take over in time, even if another host has applied more", () => {
     expect(handsOver(new World().atWork()).after(1500).take()).toEqual(["host-c deposes 1"]);
+  });
+
+  it.each([
+    ["the named successor is slow, and answers the order of the proxy", C, 0],
+    ["another host serves in its place", B, 1],
+  ] as const)("the proxy counts failovers rightly when %s", (_, host, count) => {
+    const world = handsOver(new World().atWork()).after(1500);
+    const answer = { outcome: "serving", fence: fence(host, 2), reason: "" } as const;
+    const sentMs = world.view().order?.sentMs ?? 0;
+    world.effects = [];
+    world.tell({ type: "orderAnswered", pool: MAIN, host, sentMs, answer });
+    const served = world.effects.flatMap((effect) =>
+      effect.type === "event" && effect.event.type === "served" ? [effect.event] : [],
+    );
+    expect(served.map((event) => followsLoss(event))).toEqual([count === 1]);
+    expect(eventText(served[0]!).text.includes("sign of trouble")).toBe(count === 1);
+    expect(world.view().takeoversMs).toHaveLength(count);
+  });
+
+  it("the loss of a successor counts, although the release before has named the host that takes its place", () => {
+    const world = handsOver(new World().atWork()).heard(B, primary(B, 2)).dead(B);
+    world.effects = [];
+    world.heard(C, primary(C, 3));
+    const isLoss = (effect: (typeof world.effects)[number]): boolean =>
+      effect.type === "event" && effect.event.type === "served" && followsLoss(effect.event);
+    expect(world.effects.filter(isLoss)).toHaveLength(1);
   });
 
   it("a slow successor that has just restarted, as in an upgrade, gets no rival", () => {
