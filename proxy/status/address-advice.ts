@@ -16,7 +16,7 @@ const ADVICE: readonly (readonly [reason: RegExp, advice: Advice])[] = [
   [
     /^the address helper does not answer/,
     ({ proxy }) =>
-      `install the unit of the helper on that machine if it is missing (docs/addresses.md), and start it: systemctl restart hotspare-addresses@${proxy}`,
+      `install the unit of the helper on that machine if it is missing (docs/addresses.md), and enable and start it: systemctl enable hotspare-addresses@${proxy} && systemctl restart hotspare-addresses@${proxy}`,
   ],
   [
     /^this machine has no interface/,

@@ -177,7 +177,7 @@ function unheldLine(address: ClusterAddress, proxies: JudgedView["proxies"]): Fi
       ? `repair one of the machines that could not take ${ip} over, as described there`
       : able.length > 0
         ? "let a host serve a pool: no proxy takes an address while it has none"
-        : `start a proxy${on === null ? "" : ", and its helper: systemctl start hotspare-addresses@<proxy>"}`;
+        : `start a proxy${on === null ? "" : ", and its helper: systemctl enable --now hotspare-addresses@<proxy>"}`;
   if (on === null) return passingError(SUBJECT, `no proxy can move ${ip}: ${STILL_ROUTED}`, mend, OF_ASKER);
   return passingError(SUBJECT, `no proxy has ${ip}, so clients do not reach the cluster there`, mend, OF_ASKER);
 }

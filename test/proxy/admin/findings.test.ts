@@ -646,7 +646,7 @@ test("the status page has a separate step for each reason for which this machine
       addresses: [{ ip: "10.0.0.100/24", on: "eth0", pool: null, holder: null, problem, rival: null }],
     })[0]?.steps[0];
   expect(stepFor("the address helper does not answer. Start it on this machine")).toMatchObject({
-    command: `systemctl restart hotspare-addresses@${status.self}`,
+    command: `systemctl enable hotspare-addresses@${status.self} && systemctl restart hotspare-addresses@${status.self}`,
   });
   expect(stepFor("this machine has no interface eth0")).toMatchObject({
     order: expect.stringContaining("name an interface"),

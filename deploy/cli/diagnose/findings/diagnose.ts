@@ -15,6 +15,7 @@ import { poolFindings } from "./pool-findings.ts";
 import { portFindings } from "./port-findings.ts";
 import { secretFindings } from "./secret-findings.ts";
 import { serviceFindings } from "./service-findings.ts";
+import { unitFindings } from "./unit-findings.ts";
 import { isUnheard } from "./evidence/trust.ts";
 import { memberFindings, vaultFindings } from "./vault-findings.ts";
 import { beforeMove, moveFinding, otherVault } from "./evidence/vault-move.ts";
@@ -37,6 +38,7 @@ const CHECKS = [
   versionFindings,
   listenerFindings,
   portFindings,
+  unitFindings,
   addressFindings,
   clockFindings,
   memberFindings,

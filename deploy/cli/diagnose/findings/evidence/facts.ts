@@ -168,6 +168,8 @@ export interface DoctorFacts {
   readonly own: ReadonlySet<string>;
   /** `null`: not known on this system. */
   readonly outgoingPorts: OutgoingPorts | null;
+  /** Units that run on this machine, and that systemd would not start after a reboot. */
+  readonly disabledUnits?: readonly string[];
   /** Of this command. */
   readonly version: string;
   readonly runtime: string;
