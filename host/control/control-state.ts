@@ -11,7 +11,12 @@ import {
   type QuarantineEvent,
 } from "../../shared/clocks/judge-clock.ts";
 import type { NodeId } from "../../shared/ids.ts";
-import { NO_DECISIONS, notInPoolReason, type Decisions } from "../../shared/formats/revisions/decisions.ts";
+import {
+  NO_DECISIONS,
+  notInPoolReason,
+  poolDecisions,
+  type Decisions,
+} from "../../shared/formats/revisions/decisions.ts";
 import { REVISION_FORMATS } from "../../shared/formats/revisions/revision.ts";
 import type { Answer, ClockOffset } from "../../shared/wire/messages.ts";
 import { addPoolVersion, NO_VERSIONS, poolChangesSince, poolsVersionOf } from "../../shared/wire/pool-versions.ts";
@@ -114,6 +119,12 @@ export class ControlState {
     return notInPoolReason(this.#decisions, this.#options.identity.host, pool) === null;
   }
 
+  /** The host looks at the vault seldom, and an operator may have forgotten a pool since. */
+  #unforgotten(pools: readonly string[]): string[] {
+    const { forgotten } = poolDecisions(this.#decisions);
+    return pools.filter((pool) => !forgotten.includes(pool));
+  }
+
   /** Returns the operators' decisions for a node that knows `revision`; `null` if it has them or does not ask. */
   decisionsFor(revision: number | undefined): Decisions | null {
     return revision !== undefined && revision < this.#decisions.revision ? this.#decisions : null;
@@ -176,7 +187,7 @@ export class ControlState {
       quarantined: this.#quarantine.reason,
       duplicate: this.#duplicate,
       ...(unreachedBy.length > 0 && { unreachedBy }),
-      ...(this.#lostPools !== null && { lostPools: [...this.#lostPools] }),
+      ...(this.#lostPools !== null && { lostPools: this.#unforgotten(this.#lostPools) }),
       ...(this.#backups.length > 0 && { backups: [...this.#backups] }),
       ...(this.#certificates.length > 0 && { certificates: this.#certificates }),
       revision: this.#decisions.revision,

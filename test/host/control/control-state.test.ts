@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { ControlState } from "../../../host/control/control-state.ts";
 import type { HostIdentity } from "../../../host/control/control-messages.ts";
+import { NO_DECISIONS, poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
 import { HOST, HOST_BOOT, PROXY } from "../../shared/wire/nodes.ts";
 import { CONTROL_TUNING } from "./control-options.ts";
 import { POOL, STANDBY } from "./control-report.ts";
@@ -32,6 +33,13 @@ it("the control thread reports a changed state of the configuration at once, and
   known.configure({ ...CONTROL_TUNING, hangMs: 5, configReport });
   expect(known.report(0)).toMatchObject(configReport);
   expect(known.settings.hangMs).toBe(5);
+});
+
+it("the control thread stops naming a pool without a configuration as soon as an operator forgets it", () => {
+  const { state: known } = state(0);
+  known.setLostPools(["blog", "orders"]);
+  known.setDecisions({ ...NO_DECISIONS, revision: 1, pools: { ...poolDecisions(NO_DECISIONS), forgotten: ["blog"] } });
+  expect(known.report(0).lostPools).toEqual(["orders"]);
 });
 
 it("the control thread names the configured pools that the host has not opened yet", () => {
