@@ -16,17 +16,23 @@ const OR_SECRET = "If it is allowed, one machine may have an old secret: compare
 /** Healthy proxies seem silent or down, too, if the fault lies with the machine that asks. */
 const OF_ASKER = { follows: [[trouble.tlsSwitch, trouble.stranger, trouble.network]] };
 
-export const addressFindings = ({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] => [
-  ...addresses.flatMap((address) => [
-    ...disputed(address),
-    ...address.rivals.map((rival) => usedTwice(address, rival)),
-    ...(address.holder === null
-      ? [...stranded(address, proxies, around), unheld(address, proxies)]
-      : [...heldOffline(address, proxies), ...unable(address)]),
-  ]),
-  ...withoutBeats(addresses, proxies),
-  ...proxies.filter(({ hasOldHelper }) => hasOldHelper).map(({ id }) => oldHelper(id)),
-];
+export function addressFindings({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] {
+  const lost = addresses.filter(({ holder }) => holder === null);
+  // A terminal names each machine once, below the last of the addresses that nobody has.
+  const causesAfter = (address: ClusterAddress): readonly Finding[] => (address === lost.at(-1) ? unable(lost) : []);
+  return [
+    ...addresses.flatMap((address) => [
+      ...disputed(address),
+      ...address.rivals.map((rival) => usedTwice(address, rival)),
+      ...(address.holder === null
+        ? [...stranded(address, proxies, around), unheld(address, proxies, causesAfter(address))]
+        : heldOffline(address, proxies)),
+    ]),
+    ...unable(addresses.filter(({ holder }) => holder !== null)),
+    ...withoutBeats(addresses, proxies),
+    ...proxies.filter(({ hasOldHelper }) => hasOldHelper).map(({ id }) => oldHelper(id)),
+  ];
+}
 
 function oldHelper(proxy: string): Finding {
   const text = `the machine of ${proxy} still runs the old address helper`;
@@ -88,14 +94,23 @@ function usedTwice({ ip }: ClusterAddress, rival: AddressRival): Finding {
   return { ...finding, lines: [warning(SUBJECT, text, advice)] };
 }
 
-const unable = ({ ip, on, problems }: ClusterAddress): readonly Finding[] =>
-  problems.map(({ proxy, reason }) => {
-    const advice = addressAdvice({ ip, on, proxy, reason });
-    const why = `The machine of ${proxy} cannot have it: ${reason}.`;
+/** Returns one finding for all addresses that a machine cannot have for the same reason, and with the same cure. */
+function unable(addresses: readonly ClusterAddress[]): readonly Finding[] {
+  const all = addresses.flatMap(({ ip, on, problems }) =>
+    problems.map(({ proxy, reason }) => ({ ip, proxy, reason, advice: addressAdvice({ ip, on, proxy, reason }) })),
+  );
+  const alike = Map.groupBy(all, ({ proxy, reason, advice }) => JSON.stringify([proxy, reason, advice]));
+  return [...alike.values()].flatMap((group) => {
+    const [first] = group;
+    if (first === undefined) return [];
+    const { proxy, reason, advice } = first;
+    const ips = group.map(({ ip }) => ip).join(", ");
+    const why = `The machine of ${proxy} cannot have ${group.length > 1 ? "them" : "it"}: ${reason}.`;
     const because = reason === SAID_THERE ? "" : sentence(reason);
-    const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ip} over: ${reason}`, advice);
-    return { ...warn(`${proxy} could not take ${ip} over.`, why, stepOf(advice, because)), lines: [line] };
+    const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ips} over: ${reason}`, advice);
+    return { ...warn(`${proxy} could not take ${ips} over.`, why, stepOf(advice, because)), lines: [line] };
   });
+}
 
 /** An offline proxy hands its addresses over only if another one can take them. */
 function heldOffline({ ip, holder }: ClusterAddress, proxies: JudgedView["proxies"]): readonly Finding[] {
@@ -134,9 +149,9 @@ function stranded({ ip, on }: ClusterAddress, proxies: JudgedView["proxies"], ar
 export const isHolderUnknown = (problems: readonly (string | null)[], proxies: JudgedView["proxies"]): boolean =>
   mayBeCutOff({ proxies }) || (problems.includes(AS_IF_CUT_OFF) && proxies.some(({ health }) => health !== "up"));
 
-/** The machines that cannot have the address are a part of this finding. */
-function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Finding {
-  const causes = unable(address);
+/** The machines that cannot have the address are a part of this finding. `listed`: what a terminal shows of them here. */
+function unheld(address: ClusterAddress, proxies: JudgedView["proxies"], listed: readonly Finding[]): Finding {
+  const causes = unable([address]);
   const [headline, harm] =
     address.on === null
       ? [`No proxy can move the address ${address.ip}.`, sentence(STILL_ROUTED)]
@@ -153,7 +168,7 @@ function unheld(address: ClusterAddress, proxies: JudgedView["proxies"]): Findin
   const isRefused = mayBeCutOff({ proxies }) && proxies.some(isRefusing);
   const steps = isRefused ? [COMPARE_MACHINES] : causes.flatMap((cause) => cause.steps);
   const finding = bad(headline, `${harm} ${causes[0]?.detail ?? ""}`, ...steps);
-  return { ...finding, lines: [unheldLine(address, proxies), ...causes.flatMap(({ lines = [] }) => lines)] };
+  return { ...finding, lines: [unheldLine(address, proxies), ...listed.flatMap(({ lines = [] }) => lines)] };
 }
 
 /** Returns the proxies that have said nothing of the address, and may have it. */

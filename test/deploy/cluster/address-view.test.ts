@@ -86,6 +86,21 @@ describe("a floating address", () => {
     expect(first?.text).toBe(`the machine of proxy-2 could not take ${IP} over: this machine has no interface eth0`);
   });
 
+  it.each(["proxy-1", null])(
+    "shares one finding with others that a machine lacks for one reason (holder %s)",
+    (holder) => {
+      const problem = "the address helper does not answer. Start it on this machine";
+      const withTwo = (one: View): View => ({
+        ...one,
+        addresses: (one.addresses ?? []).flatMap((first) => [first, { ...first, ip: "10.0.0.101/24" }]),
+      });
+      const found = findings(withTwo(view("proxy-1", { holder })), withTwo(view("proxy-2", { holder, problem })));
+      expect(found.filter(({ level }) => level === "warning").map(({ text }) => text)).toEqual([
+        `the machine of proxy-2 could not take ${IP}, 10.0.0.101/24 over: ${problem}`,
+      ]);
+    },
+  );
+
   it("keeps its holder if a machine outside the cluster uses it, too", () => {
     const views = [view("proxy-1", { rival: "02:00:00:00:00:01" }), view("proxy-2")] as const;
     expect(joined(...views)).toMatchObject([{ holder: "proxy-1", claimants: ["proxy-1"], doubted: [], problems: [] }]);
