@@ -311,15 +311,15 @@ const rows: readonly Row[] = [
   ],
   [
     "another version of the program",
-    withStandby({ report: report({ version: "0.2.0" }) }),
+    withStandby({ report: report({ version: "0.1.0" }) }),
     "warning",
-    /0\.1\.0 \(host-a, .*0\.2\.0 \(host-b\)/,
+    /0\.1\.0 \(first\) on host-b; 0\.3\.0 on host-a, /,
   ],
   [
     "another Node.js on a host",
     withStandby({ report: report({ node: "25.0.0" }) }),
     "warning",
-    /Node\.js: 24.*25\.0\.0 \(host-b\)/,
+    /Node\.js: 24.*25\.0\.0 on host-b/,
   ],
   ["no protocol in common", proxyIs({ protocol: "speaks protocol 2 to 2" }), "warning", /proxy-2 speaks/],
   [

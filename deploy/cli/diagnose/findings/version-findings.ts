@@ -1,6 +1,7 @@
 /** Checks whether all nodes run the same versions of Hotspare and Node.js. Pure. */
 import { respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import { orOk, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
+import { releaseOf } from "../../../../shared/wire/release-name.ts";
 import { viewLines } from "./view-lines.ts";
 
 interface KnownVersion {
@@ -12,8 +13,10 @@ export function versionFindings(facts: DoctorFacts): readonly FindingLine[] {
   const { status, version, runtime } = facts;
   const hosts = respondingHosts(facts);
   const programs = [
-    ...hosts.map(({ host, report }) => ({ id: host.id, version: report.version })),
-    ...status.proxies.flatMap(({ id, version: known }) => (known === null ? [] : [{ id, version: known }])),
+    ...hosts.map(({ host, report }) => ({ id: host.id, version: releaseOf(report) })),
+    ...status.proxies.flatMap(({ id, version: told, release }) =>
+      told === null ? [] : [{ id, version: release ?? told }],
+    ),
   ];
   const runtimes = hosts.flatMap(({ host, report }) =>
     report.node === undefined ? [] : [{ id: host.id, version: report.node }],
@@ -40,7 +43,7 @@ function differing(
   if (versions.length === 1) return [];
   const shares = versions.map((version) => {
     const ids = all.filter((one) => one.version === version).map(({ id }) => id);
-    return `${version} (${ids.join(", ")})`;
+    return `${version} on ${ids.join(", ")}`;
   });
   return [warning("versions", `different versions of ${what}: ${shares.join("; ")}`, mend)];
 }
