@@ -5,6 +5,7 @@
 import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { decodeRecord } from "../../shared/formats/journal/record-codec.ts";
 import { formatBucketUrl } from "../../shared/vault/bucket-url.ts";
 import { CREDENTIALS, FakeStore } from "../shared/vault/fake-store.ts";
 import { until } from "../until.ts";
@@ -64,6 +65,25 @@ it("one of two machines takes over from the other although its standby seldom lo
   await nodes.signal([...nodes.proxies.keys()][1]!, "SIGKILL");
   await nodes.signal(primary, "SIGKILL");
   expect((await fetch(`${nodes.url()}/spaces/after`, { method: "PUT" })).status).toBe(201);
+});
+
+it("a switchover counts as no failover, although its fence takes so long that the proxy orders the successor", async () => {
+  vi.stubEnv("HOTSPARE_TEST_BUCKET", formatBucketUrl(store.place));
+  await start();
+  const orders = (): number => nodes.log("proxy-1").split('"event":"ordered"').length;
+  const isFence = (found: ReturnType<typeof decodeRecord>): boolean =>
+    found.type === "record" && found.sealed.record.kind === "fence";
+  // The answer to the order races with the next heartbeat, so one round would often miss a fault.
+  for (let round = 0; round < 4; round += 1) {
+    const before = orders();
+    store.holds = (body) => (isFence(decodeRecord(body)) ? until(() => orders() > before, PATIENCE) : null);
+    await nodes.command("switchover", "--yes");
+    await nodes.served();
+    expect(orders()).toBeGreaterThan(before);
+  }
+  const metrics = await (await fetch(`http://127.0.0.1:${nodes.proxies.get("proxy-1")?.control}/metrics`)).text();
+  const counts = metrics.split("\n").filter((line) => line.startsWith("hotspare_proxy_failover_total{"));
+  expect(new Set(counts.map((line) => line.split(" ").at(-1)))).toEqual(new Set(["0"]));
 });
 
 it("a cluster that was stopped goes on in a bucket, where it was, with what its hosts have", async () => {

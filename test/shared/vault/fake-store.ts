@@ -55,6 +55,8 @@ export class FakeStore {
   isAway = false;
   /** Returns the code with which it refuses a request of that access key; `null`: it does not. */
   forbids: (method: string, accessKey: string) => string | null = () => null;
+  /** A request waits for the result before it is executed. */
+  holds: (body: Buffer) => Promise<void> | null = () => null;
 
   static async start({ host = "127.0.0.1", port = 0 } = {}): Promise<FakeStore> {
     const store = new FakeStore();
@@ -103,6 +105,7 @@ export class FakeStore {
     this.asked.push(
       url.searchParams.has("list-type") ? `LIST ${url.searchParams.get("prefix")}` : `${method} ${asked.key}`,
     );
+    await this.holds(body);
     const forbidden = this.forbids(method, accessKey);
     if (forbidden !== null) return send(response, refusal(403, forbidden));
     const at = this.#troubles.findIndex((one) => one.method === method);
