@@ -145,7 +145,7 @@ describe("after a handover by the primary", () => {
     ["another host serves in its place", B, 1],
   ] as const)("the proxy counts failovers rightly when %s", (_, host, count) => {
     const world = handsOver(new World().atWork()).after(1500);
-    const answer = { outcome: "serving", fence: fence(host, 2), reason: "" } as const;
+    const answer = { outcome: "serving", fence: fence(host, 2), reason: "", phases: {} } as const;
     const sentMs = world.view().order?.sentMs ?? 0;
     world.effects = [];
     world.tell({ type: "orderAnswered", pool: MAIN, host, sentMs, answer });
