@@ -30,7 +30,7 @@ export function problemOf(error: HotspareError): Problem {
   return makeProblem({
     status,
     code,
-    detail: isOfServer ? error.message.replace(ABSOLUTE_PATHS, "…") : message,
+    detail: isOfServer ? error.message.replace(ABSOLUTE_PATHS, withoutFolder) : message,
     details,
   });
 }
@@ -42,6 +42,9 @@ const BARE_PATH = /(?<![\w.:/<…-])\/[^\s'"`,;:)]+/;
 /** A path goes on after a space if a slash ends one of the next words, as in `/home/my web/shop.db`. */
 const AFTER_SPACE = /(?<!\.)(?: [^\s'"`,;:()/$]+){1,3}\/[^\s'"`,;:)]*/;
 const ABSOLUTE_PATHS = new RegExp(`${QUOTED_PATH.source}|${BARE_PATH.source}(?:${AFTER_SPACE.source})*`, "g");
+
+/** A developer often sees the answer before the log, and needs the name of the file that is in the wrong place. */
+const withoutFolder = (path: string): string => `…${path.slice(path.lastIndexOf("/"))}`;
 
 /** What `accessProblem` adds for operators: users, modes and a command. */
 const OWNERS = /(?:\. )?…[^:…]*? belongs to .* with mode \d+, .*/s;

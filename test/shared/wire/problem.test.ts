@@ -15,3 +15,9 @@ test.for([
   const error = new HotspareError("HS_VAULT_IO", { action: "write", name: "a record", reason });
   expect(problemOf(error).details["reason"]).toBe(shown);
 });
+
+test("the client of a server learns which file is misplaced, and not in which folder", () => {
+  const reason = "the program keeps its data in /home/ann/my web/shop.db, which other hosts do not have";
+  const error = new HotspareError("HS_APP_INVALID", { app: "run", reason }, { message: reason });
+  expect(problemOf(error).detail).toBe("the program keeps its data in …/shop.db, which other hosts do not have");
+});
