@@ -4,10 +4,10 @@
  * record that ends it removes it: every state in between has it.
  */
 import { sha256 } from "../../shared/hash.ts";
-import type { JournalRecord } from "../../shared/formats/journal/record.ts";
+import { IMPORT_MARK, isImportMark, type JournalRecord } from "../../shared/formats/journal/record.ts";
 import type { Sha256 } from "../../shared/ids.ts";
 import type { SqliteConnection } from "./sqlite/connection.ts";
-import { IMPORT_MARK, type SchemaEntry } from "./schema/schema-entries.ts";
+import type { SchemaEntry } from "./schema/schema-entries.ts";
 
 const SQL = "-- an import that is not finished";
 const SQL_HASH = sha256(SQL);
@@ -17,8 +17,6 @@ const SQL_HASH = sha256(SQL);
  * import.
  */
 export const importMark = (content: Sha256): SchemaEntry => ({ id: `${IMPORT_MARK}${content}`, sql: SQL });
-
-export const isImportMark = (id: string): boolean => id.startsWith(IMPORT_MARK);
 
 /** The operation that ends an import. It removes the first entry, so that the application's own ones begin with 1. */
 export const FINISH_IMPORT = "delete from hs_schema where position = 1; update hs_schema set position = position - 1";

@@ -6,7 +6,13 @@ import type { Config } from "../../shared/config/settings/config.ts";
 import { listCheckpoints } from "../../shared/formats/checkpoint/list-checkpoints.ts";
 import { readHostStatusFiles } from "../../shared/formats/host-status-file.ts";
 import { readManifest } from "../../shared/formats/checkpoint/read-manifest.ts";
-import { isOfServer, operationsOf, RECORD_ENTRY, type RecordHeader } from "../../shared/formats/journal/record.ts";
+import {
+  isImportMark,
+  isOfServer,
+  operationsOf,
+  RECORD_ENTRY,
+  type RecordHeader,
+} from "../../shared/formats/journal/record.ts";
 import { decodeReceipt } from "../../shared/formats/receipt/receipt-codec.ts";
 import { readReceiptFile } from "../../shared/formats/receipt/read-receipt.ts";
 import { servedSince } from "../../shared/formats/receipt/receipt.ts";
@@ -36,6 +42,8 @@ export interface UnconfiguredPool {
   readonly writes: number | null;
   /** It ran an existing server, whose state is a folder. `writes` then also counts commits that no client has caused. */
   readonly isServer?: true;
+  /** It began with `hotspare import`. `writes` then also counts the commits of that, and any numbers that it skipped. */
+  readonly isImported?: true;
 }
 
 /** The first primary writes the schema in one commit. */
@@ -125,7 +133,12 @@ export async function describePool(vault: Vault, pool: PoolId): Promise<Unconfig
   const writes = header === null ? null : await writesUpTo(header, new JournalReader(vault, pool));
   const stateBytes = manifest?.imageBytes ?? null;
   const found = { pool, records: last, stateBytes, beganMs: fence?.wallMs ?? null, writtenMs, hasData: writes !== 0 };
-  return { ...found, writes, ...((manifest ?? fence)?.schema.some(isOfServer) && { isServer: true }) };
+  return {
+    ...found,
+    writes,
+    ...((manifest ?? fence)?.schema.some(isOfServer) && { isServer: true }),
+    ...(fence?.schema.some(isImportMark) && { isImported: true }),
+  };
 }
 
 /** Later versions of an application commit their schema entries, too. A pool that has had nothing else has no data. */

@@ -25,7 +25,7 @@ async function compare(config: Config, vault: Vault): Promise<string | null> {
   const lost: string[] = [];
   for (const pool of there.filter((id) => !known.includes(id))) {
     const found = await describePool(vault, pool);
-    if (found?.hasData) lost.push(`${pool} (${found.writes ?? "unknown"} writes)`);
+    if (found?.hasData) lost.push(`${pool} (${found.isImported ? "imported" : `${found.writes ?? "unknown"} writes`})`);
   }
   if (lost.length === 0) return null;
   return `with this file nobody serves the data of pool ${lost.join(", ")}, and pool ${begun.join(", ")} begins empty: if you have changed an id, write the old one again`;

@@ -8,7 +8,7 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { probeVault } from "../../../shared/vault/probe-vault.ts";
 import { placeLabel } from "../../../shared/vault/vault-place.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
-import { isImportMark } from "../../../host/store/import-mark.ts";
+import { isImportMark } from "../../../shared/formats/journal/record.ts";
 import { knownPools, unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import type { HostReply } from "../cluster/cluster-client.ts";
 import type { CommandContext } from "../terminal/command.ts";

@@ -4,7 +4,7 @@
  */
 import { formatTime } from "../../../shared/runtime/output/time-text.ts";
 import type { ChangeEvent } from "../../../proxy/core/change-events.ts";
-import { IMPORT_MARK } from "../../../host/store/schema/schema-entries.ts";
+import { IMPORT_MARK } from "../../../shared/formats/journal/record.ts";
 import { eventText } from "../../../proxy/status/event-text.ts";
 import { NEEDS_RESTART } from "../../../shared/live-config/config-reloader.ts";
 import { NO_DATA_YET } from "../../../host/program/data/first-data.ts";

@@ -19,11 +19,12 @@ export const ONE_OF_SEVERAL = "<new id>";
  * `place`: that of the vault. `app`: the application that it probably had.
  */
 export function unconfiguredAdvice(
-  { pool, hasData, writes, isServer }: UnconfiguredPool,
+  lost: UnconfiguredPool,
   newer: string | null,
   place: string,
   app: string | null = null,
 ): string {
+  const { pool, hasData, isServer } = lost;
   const away = awayText(pool, place);
   // Hosts report only pools with data, and `pool forget` takes no others.
   if (!hasData)
@@ -37,13 +38,15 @@ export function unconfiguredAdvice(
   }
   if (isServer)
     return `it has the files of a server: get them with ${restore(pool, true)}, then ${away}; ${SERVE_BESIDE}`;
-  const made =
-    writes === null
-      ? "clients wrote to it"
-      : `${writes} ${writes === 1 ? "write was" : "writes were"} made there, by clients or by later schema entries`;
   // Without routes of its own it would have those of the pool that serves now, which no configuration may.
   const line = `- { id: ${pool}, ${app === null ? "" : `app: ${JSON.stringify(app)}, `}routes: [{ path: /${pool} }] }`;
-  return `${made}: get the data with ${restore(pool)}, then ${away}; ${SERVE_BESIDE}. For example, if it ran ${app ?? "spaces"}, add the line \`${line}\` to every copy`;
+  return `${originText(lost)}: get the data with ${restore(pool)}, then ${away}; ${SERVE_BESIDE}. For example, if it ran ${app ?? "spaces"}, add the line \`${line}\` to every copy`;
+}
+
+function originText({ writes, isImported }: UnconfiguredPool): string {
+  if (isImported) return "it has the rows of an import, and any later writes";
+  if (writes === null) return "clients wrote to it";
+  return `${writes} ${writes === 1 ? "write was" : "writes were"} made there, by clients or by later schema entries`;
 }
 
 const SERVE_BESIDE =

@@ -2,15 +2,11 @@
  * The application's schema in the state, `hs_schema`: the entries that have run, in order, with the hash of each text.
  * The application's schema must begin with exactly these.
  */
-import { isOfServer, RECORD_ENTRY } from "../../../shared/formats/journal/record.ts";
+import { isImportMark, isOfServer, RECORD_ENTRY, type Operation } from "../../../shared/formats/journal/record.ts";
 import { sha256 } from "../../../shared/hash.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { FIRST_WRITE_VERSION } from "../../../shared/formats/journal/record-versions.ts";
-import type { Operation } from "../../../shared/formats/journal/record.ts";
 import type { SqliteConnection } from "../sqlite/connection.ts";
-
-/** How the id of an entry begins that marks an import which is not finished (`import-mark.ts`). */
-export const IMPORT_MARK = "hotspare-import-unfinished-";
 
 /** An assignment to `module.exports` drops what was exported above it. */
 export const NO_SCHEMA =
@@ -111,7 +107,7 @@ const renaming = (id: string, hash: string, entry: SchemaEntry | undefined): str
 
 /** An application that does not know even the first entry is no older one. */
 function solutionOf(id: string, position: number, entries: readonly SchemaEntry[]): string {
-  if (id.startsWith(IMPORT_MARK)) return "run the same import again. If you have, wait until this host has applied it";
+  if (isImportMark(id)) return "run the same import again. If you have, wait until this host has applied it";
   if (isOfServer(id))
     return "the pool belongs to a server: give the application a pool with another id. To keep the server, give this pool `run` and `data` again, or start `hotspare up` with --run and --data";
   if (position > 0)

@@ -82,6 +82,10 @@ export interface FencePayload {
 /** Returns whether Hotspare keeps the files of an existing server by the schema entry with this id. */
 export const isOfServer = (id: string): boolean => id.startsWith("hotspare-program-");
 
+/** How the id of a schema entry begins that marks an import which is not finished. */
+export const IMPORT_MARK = "hotspare-import-unfinished-";
+export const isImportMark = (id: string): boolean => id.startsWith(IMPORT_MARK);
+
 export interface ReleasePayload {
   /** The host that should take over; not binding. */
   readonly successor: NodeId | null;

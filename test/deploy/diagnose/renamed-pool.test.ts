@@ -52,6 +52,11 @@ test.each([
   expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({ level });
 });
 
+test("the doctor does not call the commits of an import writes of clients", () => {
+  const advice = unconfiguredAdvice({ ...ORDERS, isImported: true }, null, "/vault");
+  expect(advice).toMatch(/^it has the rows of an import, and any later writes: get the data with hotspare restore/);
+});
+
 test("the doctor says that an import may lack what the old pool got afterwards", () => {
   const findings = diagnose(renamed({ isImported: true }, { ...ORDERS, writtenMs: seen.pools[0]!.beganMs! + 17_000 }));
   expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { UnconfiguredPoolWatch } from "../../../host/node/unconfigured-pool-watch.ts";
-import { RECORD_ENTRY } from "../../../shared/formats/journal/record.ts";
+import { IMPORT_MARK, RECORD_ENTRY } from "../../../shared/formats/journal/record.ts";
 import { unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 import { writeHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import { encodeReceipt } from "../../../shared/formats/receipt/receipt-codec.ts";
@@ -102,6 +102,11 @@ test("many empty pools do not hide one with data", async () => {
 test("the pool of an existing server is known by its schema", async () => {
   const found = await unconfiguredPools(await vaultWith({ main: 7 }, ["hotspare-program-1"]), []);
   expect(found).toMatchObject([{ hasData: true, isServer: true }]);
+});
+
+test("an imported pool is known by the mark in its first fence", async () => {
+  const found = await unconfiguredPools(await vaultWith({ main: 3 }, [`${IMPORT_MARK}0`, "notes"]), []);
+  expect(found).toMatchObject([{ hasData: true, isImported: true }]);
 });
 
 test("a host whose look at the vault fails drops a forgotten pool, and soon looks again", async () => {
