@@ -2,6 +2,7 @@
 import { HotspareError } from "../../errors.ts";
 import type { MemberAccess } from "./member-link.ts";
 import type { MemberDisk } from "./member-calls.ts";
+import { distrustIn } from "./member-states.ts";
 
 /**
  * Harmless if they are a vault already, and can be repeated after an interruption.
@@ -37,6 +38,11 @@ export function requireAll<Access extends MemberAccess>(
 const byMember = (one: MemberDisk, other: MemberDisk): number => (one.member < other.member ? -1 : 1);
 
 function silent({ member, problem }: MemberAccess): never {
-  const reason = `${problem ?? "it does not answer"}. A new vault needs all its members. Start it: systemctl start --no-block hotspare-member@${member}, or without systemd hotspare member --id ${member}. If it was started already, hotspare doctor on its machine says what it lacks`;
+  // No start helps where a secret or a certificate is the reason.
+  const advice =
+    distrustIn(problem) === null
+      ? `Start it: systemctl start --no-block hotspare-member@${member}, or without systemd hotspare member --id ${member}. If it was started already, hotspare doctor on its machine says what it lacks`
+      : "Correct that, restart the member if you have changed its files, and run this command again";
+  const reason = `${problem ?? "it does not answer"}. A new vault needs all its members. ${advice}`;
   throw new HotspareError("HS_VAULT_IO", { action: "use", name: `the member ${member}`, reason });
 }

@@ -371,4 +371,15 @@ describe("a vault on the disks of three members", () => {
     expect(stranger?.problem).toBe("unknown key. Check that all nodes have the same secret");
     expect(neighbour?.problem).toContain("belongs to the cluster test, not to other");
   });
+
+  test("a new vault asks for a start only of a member that does not run", async () => {
+    const members = await start();
+    const file = join(members.folder, "other.key");
+    writeFileSync(file, "ab".repeat(32), { mode: 0o600 });
+    await expect(formVault(members.connect({ ...members.place, secret: { file } }))).rejects.toThrow(
+      /same secret\. A new vault needs all its members\. Correct that/,
+    );
+    await members.stop(members.ids[0]!);
+    await expect(formVault(members.connect())).rejects.toThrow(/all its members\. Start it: systemctl start/);
+  });
 });
