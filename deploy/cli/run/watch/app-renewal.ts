@@ -126,8 +126,10 @@ export class AppRenewal {
       this.#changed = null;
       // That wait has a note of its own, and quick changes are not its reason.
       sinceMs += await this.#untilHandedOver();
+      const beganMs = clock.monotonicMs();
       await this.#renew();
-      if (!this.#isUnfinished) sinceMs = clock.monotonicMs();
+      // Nor is a change quick if the standby has had all this time, as when its code hangs while it loads.
+      if (!this.#isUnfinished || clock.monotonicMs() - beganMs >= SLOW_MS) sinceMs = clock.monotonicMs();
     }
     this.#isBusy = false;
   }

@@ -374,3 +374,25 @@ test.each([
   expect(notes.some((text) => text.includes("has not ended yet"))).toBe(isHeld);
   expect(notes.some((text) => text.includes("files change faster"))).toBe(!isHeld);
 });
+
+test("the terminal does not blame quick changes for the repair of code that has hung while it loaded", async () => {
+  const clock = new HandClock();
+  const notes: string[] = [];
+  const standby: WatchedHost = { pid: 1, renew: () => Object.assign(standby, { pid: standby.pid! + 1 }).pid > 0 };
+  const primary: WatchedHost = { pid: 1, renew: () => true };
+  const renewal = new AppRenewal({
+    clock,
+    hosts: [primary, standby],
+    serves: (one) => one === primary,
+    unanswered: async () => [],
+    successors: async () => "later",
+    note: (text) => notes.push(text),
+  });
+  for (const pauseMs of [15_000, 1000]) {
+    renewal.changed("app.ts");
+    await clock.pass(pauseMs);
+  }
+  expect(notes).toEqual(
+    [/has changed/, /until a standby is ready/, /has changed/].map((form) => expect.stringMatching(form)),
+  );
+});
