@@ -175,11 +175,15 @@ export class ControlState {
     const unreachedBy = this.#reach.missing(nowMs);
     // A host that stops hears nothing of its threads any more, which is no sign that they hang.
     const mostTickMs = this.#isStopping ? 0 : awakeForMs;
+    const mainTickAgeMs = Math.min(awakeForMs, Math.max(0, nowMs - tickMs));
+    // An application that hangs while it loads prevents the first probe, and the vault must not get the blame.
+    const hangsAtLoad = probe.untried === true && !probe.reason && mainTickAgeMs >= this.#settings.hangMs;
+    const waitedMs = Math.max(0, (hangsAtLoad ? tickMs : nowMs) - this.#probe.atMs);
     return {
       ...identity,
       ...this.#settings.configReport,
-      mainTickAgeMs: Math.min(awakeForMs, Math.max(0, nowMs - tickMs)),
-      probe: { ...probe, ageMs: Math.min(awakeForMs, probe.ageMs + Math.max(0, nowMs - this.#probe.atMs)) },
+      mainTickAgeMs,
+      probe: { ...probe, ageMs: Math.min(awakeForMs, probe.ageMs + waitedMs) },
       pools: pools.map((pool) => aged(pool, Math.max(0, nowMs - atMs), mostTickMs)),
       ...(opening.length > 0 && { opening }),
       ...(this.#isStopping && { isStopping: true }),

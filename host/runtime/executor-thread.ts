@@ -108,11 +108,12 @@ let { hangMs } = config.health;
 let cancelTick: Cancel = () => undefined;
 
 executor.onRole(() => postStatus(true));
+// Before the first message, which loads an application that may never return.
+keepTicking();
 port.on("message", onMessage);
 // Node.js would write it only when this thread ends, and the next executors load the same modules.
 flushCompileCache();
 await listener.listen(path);
-keepTicking();
 keepPostingStatus();
 keepPostingMetrics();
 

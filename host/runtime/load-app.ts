@@ -14,6 +14,7 @@ import { wasAskedToStop } from "../../shared/runtime/stop-signal.ts";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
 import type { AppModule, LoadedApp } from "../app/app.ts";
+import { answerWhileLoading } from "../app/calls/busy-thread.ts";
 import { isJobWorker } from "../app/workers/worker-notices.ts";
 import { loadedCode } from "../app/modules/code-hash.ts";
 import { importModule } from "../app/modules/import-module.ts";
@@ -49,6 +50,7 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
   const release = isAbsolute(name) && existsSync(name) ? dirname(realpathSync(name)) : null;
   let found: unknown;
   const topLevel = new TopLevel();
+  answerWhileLoading();
   // First, because another listener may replace the process.
   if (!process.listeners("exit").includes(tellOfExit)) process.prependListener("exit", tellOfExit);
   try {

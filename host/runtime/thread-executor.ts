@@ -59,6 +59,8 @@ export class ThreadExecutor implements PoolExecutor {
   readonly #options: ThreadExecutorOptions;
   readonly #worker: Worker;
   readonly #tick = new BigInt64Array(new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT));
+  /** The tick until the thread has loaded its own modules. */
+  readonly #startTick: bigint;
   readonly #requests = new ThreadRequests<ExecutorCall>((message) => this.#post(message));
   readonly #responder: ThreadResponder<MainThreadRequest>;
   readonly #listeners = new Set<() => void>();
@@ -82,7 +84,8 @@ export class ThreadExecutor implements PoolExecutor {
     this.#options = options;
     this.#config = config;
     this.#status = { pools: [], atMs: clock.monotonicMs(), vaultTroubledMs: Number.NEGATIVE_INFINITY };
-    Atomics.store(this.#tick, 0, BigInt(Math.round(clock.monotonicMs() * MICROS_PER_MS)));
+    this.#startTick = BigInt(Math.round(clock.monotonicMs() * MICROS_PER_MS));
+    Atomics.store(this.#tick, 0, this.#startTick);
     this.#worker = new Worker(threadUrl("./executor-thread", import.meta.url), {
       name: "executor",
       workerData: { ...data, tick: this.#tick } satisfies ExecutorThreadData,
@@ -285,7 +288,7 @@ export class ThreadExecutor implements PoolExecutor {
     const hungMs = looks * LOOK_MS;
     if (hungMs < this.#maxHangMs) {
       // Node.js may crash if the inspector attaches to a thread that is being terminated, so only one that stays is asked.
-      if (this.#hasBegun && looks === Math.ceil(this.#config.health.hangMs / LOOK_MS))
+      if (tick !== this.#startTick && looks === Math.ceil(this.#config.health.hangMs / LOOK_MS))
         void logBusyThread(this.#worker.threadId, this.#options.log);
       return;
     }

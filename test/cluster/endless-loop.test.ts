@@ -31,3 +31,19 @@ it.each([
     place: expect.stringContaining(`${APP}:${line}:`),
   });
 });
+
+it.each([
+  ["the main thread", []],
+  ["an executor", [OTHER]],
+])("the log names the line of an endless loop while %s loads the application", async (_, others) => {
+  const module = join(import.meta.dirname, "looping-module.ts");
+  const pools = [`{ id: main, app: ${module} }`, ...others].join(", ");
+  const nodes = await Nodes.make({ hosts: 1, proxies: 1, extra: `health: { hang: 2s }\npools: [${pools}]` });
+  onTestFinished(async () => {
+    await nodes.signal("host-a", "SIGKILL");
+    await nodes.end();
+  });
+  nodes.startAll();
+  await until(() => nodes.log("host-a").includes("keeps its thread busy"));
+  expect(nodes.log("host-a")).toContain(`"place":"${module}:2:`);
+});

@@ -27,6 +27,11 @@ export function answerWhenBusy(request: () => string | null): void {
   Reflect.set(globalThis, Symbol.for(KEY), answer);
 }
 
+/** Lets this thread answer while it loads an application. Another pool of the thread may name its requests already. */
+export function answerWhileLoading(): void {
+  if (!Reflect.has(globalThis, Symbol.for(KEY))) answerWhenBusy(() => null);
+}
+
 /**
  * Logs where a thread is, unless it runs only code of Hotspare. It may never resolve.
  * @param threadId a thread that the caller has started; `null`: the main thread

@@ -35,6 +35,14 @@ it("the control thread reports a changed state of the configuration at once, and
   expect(known.settings.hangMs).toBe(5);
 });
 
+it("the control thread does not count an endless loop before the first probe as an outage of the vault", () => {
+  const { state: known, tick } = state(0);
+  writeTick(tick, 400);
+  expect(known.report(60_000).probe).toMatchObject({ ageMs: 400, untried: true });
+  known.setProbe({ ok: false, ageMs: 400, latencyMs: 0, untried: true, reason: "it does not answer" }, 400);
+  expect(known.report(60_000).probe.ageMs).toBe(60_000);
+});
+
 it("the control thread stops naming a pool without a configuration as soon as an operator forgets it", () => {
   const { state: known } = state(0);
   known.setLostPools(["blog", "orders"]);
