@@ -204,7 +204,8 @@ export class H2Client implements Client {
     // Nobody needs the rest of the request's body; the client learns that after the response.
     if (this.#bodyEnded || this.#waitsForTrailers) return;
     this.resume();
-    this.#stream.close(http2().constants.NGHTTP2_NO_ERROR);
+    // In this turn the reset would overtake a response without a body, which the session has not sent yet.
+    setImmediate(() => this.#stream.close(http2().constants.NGHTTP2_NO_ERROR));
   }
 
   /** Resets the stream. `close(code)` would first mark the data as complete, so that clients take a part for the whole. */
