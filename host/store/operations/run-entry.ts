@@ -31,7 +31,13 @@ export function runEntry(connection: SqliteConnection, view: SchemaView, sql: st
   };
   let rest = sql;
   for (;;) {
-    const mode: AuthorizerMode = { type: "schema", sql, rest, repeated: "definitions" };
+    const mode: AuthorizerMode = {
+      type: "schema",
+      sql,
+      rest,
+      indirect: indirectSql(connection),
+      repeated: "definitions",
+    };
     connection.authorizer.derived = view.derived;
     const statement = guarded(connection, mode, () => compileFirst(connection, rest, sql));
     if (statement === null) break;
@@ -57,7 +63,7 @@ export function runEntry(connection: SqliteConnection, view: SchemaView, sql: st
 export function runWholeEntry(connection: SqliteConnection, view: SchemaView, sql: string): readonly Operation[] {
   let rest = sql;
   for (;;) {
-    const mode: AuthorizerMode = { type: "schema", sql, rest, repeated: "entry" };
+    const mode: AuthorizerMode = { type: "schema", sql, rest, indirect: indirectSql(connection), repeated: "entry" };
     connection.authorizer.derived = view.derived;
     const statement = guarded(connection, mode, () => compileFirst(connection, rest, sql));
     if (statement === null) break;
@@ -67,6 +73,10 @@ export function runWholeEntry(connection: SqliteConnection, view: SchemaView, sq
   }
   return [{ type: "sql", sql, parameters: [] }];
 }
+
+const INDIRECT = "select group_concat(sql, char(10)) as text from sqlite_schema where type in ('view', 'trigger')";
+const indirectSql = (connection: SqliteConnection): string =>
+  String(connection.prepareInternal(INDIRECT).get()?.["text"] ?? "");
 
 /**
  * Refuses functions with random or time values in defaults and triggers. The authorizer does not always see those, but

@@ -6,7 +6,7 @@
  * separate caches (`connection.ts`).
  */
 import { constants } from "node:sqlite";
-import { foldName, splitDefaults, withoutComments } from "./sql-tokens.ts";
+import { callsFunction, foldName, withoutComments, withoutDefaults } from "./sql-tokens.ts";
 import { isSystemName } from "./system-names.ts";
 
 export type AuthorizerMode =
@@ -22,6 +22,8 @@ export type AuthorizerMode =
       readonly sql: string;
       /** The text from the statement on that SQLite compiles. */
       readonly rest: string;
+      /** The definitions of all views and triggers, through which a statement may call a function. */
+      readonly indirect: string;
       /**
        * `definitions`: every host runs the definitions, and receives the rows that the other statements change.
        * `entry`: every host runs the whole entry.
@@ -163,16 +165,15 @@ export const differsByHost = (name: string, sql: string): boolean =>
 
 /** Refuses such functions in statements that every host runs, because the results must be equal. */
 function judgeDeterminism(
-  { sql, rest }: { readonly sql: string; readonly rest: string },
-  { code, second }: Action,
+  { sql, rest, indirect }: AuthorizerMode & { readonly type: "schema" },
+  { code, second, trigger }: Action,
   repeats: boolean,
 ): string | null {
   if (code !== constants.SQLITE_FUNCTION || !differsByHost(second, sql)) return null;
-  // From version 3.54 on SQLite also asks about defaults. A definition does not call them, and `run-entry.ts` finds
-  // those that a write calls.
-  const { defaults, others } = splitDefaults(rest);
-  const call = new RegExp(String.raw`\b${second}${second.startsWith("current_") ? "\\b" : " ?\\("}`, "i");
-  if (!call.test(others) && (!repeats || call.test(defaults))) return null;
+  // From version 3.54 on SQLite also asks about the default of each column that a statement defines or reads. Only a
+  // write calls a default, and `run-entry.ts` finds that call.
+  const isIndirect = repeats && trigger !== "" && callsFunction(indirect, second);
+  if (!isIndirect && !callsFunction(withoutDefaults(rest), second)) return null;
   return `${second}() returns a different value on every host; fill the column with a later UPDATE or INSERT, or use it as the column's DEFAULT`;
 }
 

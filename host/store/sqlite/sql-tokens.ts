@@ -14,18 +14,30 @@ export const bareSql = (sql: string): string =>
 /** Returns the text with a space for each comment. */
 export const withoutComments = (sql: string): string => sql.replaceAll(NOISE, (part) => (isComment(part) ? " " : part));
 
-/** Returns the values after `DEFAULT` in the first statement of a text, and everything else of it, as `bareSql` does. */
-export function splitDefaults(sql: string): { readonly defaults: string; readonly others: string } {
-  const statement = /[^; ][^;]*/.exec(bareSql(sql))?.[0] ?? "";
-  const parts = { defaults: "", others: "" };
+/** Returns the text as `bareSql` does, but with the names of functions, which SQLite also takes in quotes. */
+const withCalls = (sql: string): string =>
+  bareSql(
+    withoutComments(sql).replaceAll(NOISE, (part, at: number, text: string) =>
+      /^["`[]\w+.$/.test(part) && /^\s*\(/.test(text.slice(at + part.length)) ? ` ${part.slice(1, -1)}` : part,
+    ),
+  );
+
+/** Returns whether the text calls the function. `current_date` and its like need no parentheses. */
+export const callsFunction = (sql: string, name: string): boolean =>
+  new RegExp(String.raw`\b${name}${name.startsWith("current_") ? "\\b" : " ?\\("}`, "i").test(withCalls(sql));
+
+/** Returns the first statement of a text without the values after `DEFAULT`, as `bareSql` does. */
+export function withoutDefaults(sql: string): string {
+  const statement = /[^; ][^;]*/.exec(withCalls(sql))?.[0] ?? "";
+  let others = "";
   /** Of the parentheses of a default; `null`: the token belongs to none. */
   let depth: number | null = null;
   for (const [token] of statement.matchAll(/\w+|\S/g)) {
-    parts[depth === null ? "others" : "defaults"] += `${token} `;
+    if (depth === null) others += `${token} `;
     if (depth === null) depth = token === "DEFAULT" ? 0 : null;
     else depth = depth + Number(token === "(") - Number(token === ")") || null;
   }
-  return parts;
+  return others;
 }
 
 /** The places of a statement that take values. */

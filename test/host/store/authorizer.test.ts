@@ -114,9 +114,10 @@ describe("an authorizer that is asked about defaults, as from SQLite 3.54 on", (
   /** Asks what SQLite asks for a definition that names the function. */
   function allows(sql: string, name: string): boolean {
     const authorizer = new SqlAuthorizer();
-    authorizer.mode = { type: "schema", sql, rest: sql, repeated: "definitions" };
+    const [indirect, view] = ["create view chances as select random()", sql.includes("chances") ? "chances" : null];
+    authorizer.mode = { type: "schema", sql, rest: sql, indirect, repeated: "definitions" };
     authorizer.authorize(constants.SQLITE_CREATE_TABLE, "t", null, "main", null);
-    return authorizer.authorize(constants.SQLITE_FUNCTION, null, name, null, null) === constants.SQLITE_OK;
+    return authorizer.authorize(constants.SQLITE_FUNCTION, null, name, null, view) === constants.SQLITE_OK;
   }
 
   it.each([
