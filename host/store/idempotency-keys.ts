@@ -72,7 +72,7 @@ export interface StoredResult {
 /** Stores the key. Call it inside the savepoint of the write, so that effect and record cannot be separated. */
 export function storeResult(connection: SqliteConnection, settlement: StoredResult, ttls: KeyTtls): void {
   const { key, lsn: at, logTimeMs, result } = settlement;
-  connection.prepareInternal(INSERT_KEY).run(at, key.key, key.requestHash, logTimeMs + ttlMs(key, ttls), result);
+  connection.runInternal(INSERT_KEY, at, key.key, key.requestHash, logTimeMs + ttlMs(key, ttls), result);
 }
 
 /**

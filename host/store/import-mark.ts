@@ -28,8 +28,6 @@ export const FINISH_IMPORT = "delete from hs_schema where position = 1; update h
 export function setImportMark(connection: SqliteConnection, record: JournalRecord): boolean {
   const id = record.kind === "fence" ? record.fence.schema[0] : undefined;
   if (id === undefined || !isImportMark(id)) return false;
-  connection
-    .prepareInternal("insert or ignore into hs_schema (position, id, sql_hash) values (1, ?, ?)")
-    .run(id, SQL_HASH);
+  connection.runInternal("insert or ignore into hs_schema (position, id, sql_hash) values (1, ?, ?)", id, SQL_HASH);
   return true;
 }

@@ -45,27 +45,24 @@ export function readLayout(database: DatabaseSync): number | null {
 export function writeHead(connection: SqliteConnection, head: Head, namedSuccessor: ReleaseSuccessor | null): void {
   const { origin, slot, hash, lsn, logTimeMs, writeVersion, fence } = head;
   const { slot: fenceSlot, id, hash: fenceHash, epoch, owner, bootId } = fence;
-  connection
-    .prepareInternal(
-      `update hs_meta set origin = ?, slot = ?, hash = ?, lsn = ?, log_time_ms = ?, fence_slot = ?, fence_id = ?,
+  connection.runInternal(
+    `update hs_meta set origin = ?, slot = ?, hash = ?, lsn = ?, log_time_ms = ?, fence_slot = ?, fence_id = ?,
        fence_hash = ?, fence_epoch = ?, fence_owner = ?, fence_boot_id = ?, write_version = ?, heir = ?
        where id = 1`,
-    )
-    .run(
-      origin,
-      slot,
-      hash,
-      lsn,
-      logTimeMs,
-      fenceSlot,
-      id,
-      fenceHash,
-      epoch,
-      owner,
-      bootId,
-      writeVersion,
-      namedSuccessor === null ? null : formatReleaseSuccessor(namedSuccessor),
-    );
+    origin,
+    slot,
+    hash,
+    lsn,
+    logTimeMs,
+    fenceSlot,
+    id,
+    fenceHash,
+    epoch,
+    owner,
+    bootId,
+    writeVersion,
+    namedSuccessor === null ? null : formatReleaseSuccessor(namedSuccessor),
+  );
 }
 
 /**
@@ -84,7 +81,7 @@ export const readStable = (connection: SqliteConnection): string | null =>
     | null;
 
 export function writeStable(connection: SqliteConnection, fence: RecordId): void {
-  connection.prepareInternal("update hs_meta set stable_fence = ? where id = 1").run(fence);
+  connection.runInternal("update hs_meta set stable_fence = ? where id = 1", fence);
 }
 
 const headOf = (row: MetaRow): Head => ({

@@ -96,17 +96,11 @@ export class ScopedDb {
 
   #run(sql: string, parameters: readonly Parameter[]): Ran {
     return this.#withStatement(sql, parameters, (statement) => {
-      const { changes, lastInsertRowid } = statement.run(...parameters);
-      const isExact = Number.isSafeInteger(lastInsertRowid);
-      return { changes: Number(changes), lastInsertRowid: isExact ? lastInsertRowid : this.#lastRowid() };
+      // As a number, an id beyond 2^53 would fail the call after the statement has done its work.
+      const { changes, lastInsertRowid } = wide(statement, () => statement.run(...parameters));
+      const id = Number(lastInsertRowid);
+      return { changes: Number(changes), lastInsertRowid: Number.isSafeInteger(id) ? id : lastInsertRowid };
     });
-  }
-
-  /** Returns the id as a bigint, because Node.js rounds one beyond 2^53. */
-  #lastRowid(): bigint {
-    const statement = this.#connection.database.prepare("select last_insert_rowid() as id");
-    statement.setReadBigInts(true);
-    return statement.get()?.["id"] as bigint;
   }
 
   /**

@@ -163,7 +163,7 @@ export class SqliteBatch implements Batch {
     const before = this.#meter.read();
     const rowsBefore = this.#changedRows();
     const spentBefore = countsIds ? countSpent(connection) : 0;
-    connection.prepareInternal(SAVEPOINT).run();
+    connection.runInternal(SAVEPOINT);
     const scopedDb = new ScopedDb(connection, "write");
     const called = this.#call(write, scopedDb);
     // Even if the function caught the failure: SQLite's state after it is not reliable.
@@ -215,7 +215,7 @@ export class SqliteBatch implements Batch {
       this.#undo(before);
       return refused(tooLarge(bytes, bounds.writeBytes));
     }
-    connection.prepareInternal(RELEASE).run();
+    connection.runInternal(RELEASE);
     const settled: WriteOutcome = { type: "settled", value: result, lsn: this.#nextLsn, replayed: false, rows };
     this.#commits += 1;
     return settled;
@@ -223,8 +223,8 @@ export class SqliteBatch implements Batch {
 
   #undo(before: SizeSample): void {
     const { connection } = this.#context;
-    connection.prepareInternal(UNDO).run();
-    connection.prepareInternal(RELEASE).run();
+    connection.runInternal(UNDO);
+    connection.runInternal(RELEASE);
     this.#meter.restore(before);
   }
 

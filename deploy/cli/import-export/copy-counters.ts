@@ -29,11 +29,8 @@ function highestOf(database: DatabaseSync, table: string): bigint {
 /** Also updates tables without a counter, which is harmless. */
 function raise(state: SqliteConnection, table: string, highest: bigint): void {
   if (highest <= 0n) return;
-  const { changes } = state
-    .prepareInternal("update sqlite_sequence set seq = max(seq, ?) where name = ?")
-    .run(highest, table);
-  if (Number(changes) === 0)
-    state.prepareInternal("insert into sqlite_sequence (seq, name) values (?, ?)").run(highest, table);
+  const changes = state.runInternal("update sqlite_sequence set seq = max(seq, ?) where name = ?", highest, table);
+  if (changes === 0) state.runInternal("insert into sqlite_sequence (seq, name) values (?, ?)", highest, table);
 }
 
 const HIGHEST = `select coalesce(max(seq), 0) as highest from sqlite_sequence

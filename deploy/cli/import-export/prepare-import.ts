@@ -193,7 +193,7 @@ class Rehearsal {
     this.#beginBatch();
     this.#bytes += bytes;
     try {
-      this.#state.prepareInternal(insert).run(...row);
+      this.#state.runInternal(insert, ...row);
     } catch (error) {
       throw source.refusal(`table ${table.name}, row ${rowName(table, row)}: ${reasonOf(error)}`, error);
     }

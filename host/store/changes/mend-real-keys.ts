@@ -49,14 +49,14 @@ export function mendRealKeys(
   if (rows.size === 0) return changeset;
   const mendings: Mendings = new Map();
   // Reads the state in one savepoint for all rows; otherwise SQLite would lock the file for each.
-  before.prepareInternal("savepoint hs_mend").run();
+  before.runInternal("savepoint hs_mend");
   try {
     for (const row of rows.values()) {
       if (isThere(before, bytes, row[0], realKeys)) mendOldRow(row, use, mendings);
       else mendNewRow(row, mendings);
     }
   } finally {
-    before.prepareInternal("release hs_mend").run();
+    before.runInternal("release hs_mend");
   }
   return mendings.size === 0 ? changeset : join(bytes, changes, mendings);
 }

@@ -39,7 +39,7 @@ export class RowHistory {
 
   /** Forgets the changes so far. */
   clear(): void {
-    this.#connection.prepareInternal("delete from temp.hs_steps").run();
+    this.#connection.runInternal("delete from temp.hs_steps");
   }
 
   /** Returns the changes since `clear`; `null` if their rows have more than `maxBytes`. */

@@ -9,7 +9,7 @@
 import { constants, type DatabaseSync } from "node:sqlite";
 import type { Operation } from "../../../shared/formats/journal/record.ts";
 import { unreachable } from "../../../shared/errors.ts";
-import type { SqliteConnection } from "../sqlite/connection.ts";
+import { runStatement, type SqliteConnection } from "../sqlite/connection.ts";
 import { setCounters } from "./id-counters.ts";
 import { readStaged } from "./staged-changes.ts";
 import { mendRealKeys } from "../changes/mend-real-keys.ts";
@@ -56,7 +56,7 @@ export function runSql(
   // Even a statement that failed may have changed the schema.
   view.forget();
   if (parameters.length === 0) database.exec(sql);
-  else database.prepare(sql).run(...parameters);
+  else runStatement(database.prepare(sql), ...parameters);
 }
 
 function applyChanges(
@@ -144,5 +144,5 @@ function applyRow(connection: SqliteConnection, changeset: Uint8Array, change: R
   const { name } = change.table;
   const table = { name, ...shapeOf(connection, name) };
   const { sql, parameters } = rowStatement(table, readRows(changeset, change), "ignore");
-  return Number(connection.database.prepare(sql).run(...parameters).changes) === 1;
+  return runStatement(connection.database.prepare(sql), ...parameters) === 1;
 }

@@ -39,7 +39,7 @@ const BAD_COUNTERS = `select name from sqlite_sequence group by name
 
 /** Sets the counters. Call it inside the transaction that applies the rows. */
 export function setCounters(connection: SqliteConnection, counters: readonly IdCounter[]): void {
-  connection.prepareInternal("delete from sqlite_sequence").run();
-  const insert = connection.prepareInternal("insert into sqlite_sequence (name, seq) values (?, ?)");
-  for (const { table, highest } of counters) insert.run(table, highest);
+  connection.runInternal("delete from sqlite_sequence");
+  for (const { table, highest } of counters)
+    connection.runInternal("insert into sqlite_sequence (name, seq) values (?, ?)", table, highest);
 }

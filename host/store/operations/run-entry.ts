@@ -160,17 +160,17 @@ function mendedChangesOf(
   if (view.realKeys.size === 0) return withoutDerived(record(connection, mode, sql), view.derived);
   // The correction of such a change set needs the state before it, which only a savepoint has.
   refuseKeyless(connection);
-  connection.prepareInternal("savepoint hs_entry").run();
+  connection.runInternal("savepoint hs_entry");
   const changeset = withoutDerived(record(connection, mode, sql), view.derived);
   const counters = view.countsIds ? countersOf(connection) : null;
-  connection.prepareInternal("rollback to hs_entry").run();
+  connection.runInternal("rollback to hs_entry");
   const mended = mendRealKeys(changeset, view, connection, "publish");
   if (mended.byteLength > 0) {
     applyOperations(connection, view, [{ type: "changes", schema: view.fingerprint, changeset: mended }]);
   }
   // Change sets do not contain the counters.
   if (counters) applyOperations(connection, view, [counters]);
-  connection.prepareInternal("release hs_entry").run();
+  connection.runInternal("release hs_entry");
   return mended;
 }
 

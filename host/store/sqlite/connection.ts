@@ -8,7 +8,7 @@
  *
  * Automatic WAL checkpoints are off, because they would delay the commit that reaches their limit (`wal.ts`).
  */
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { MAX_RECORD_BYTES } from "../../../shared/formats/journal/record-codec.ts";
 import { SqlAuthorizer } from "./authorizer.ts";
 import { isLocked } from "./sqlite-errors.ts";
@@ -20,6 +20,15 @@ const LOCK_TIMEOUT_MS = 5000;
  * proxies let another host serve, and shorter than a watchdog takes to kill the host.
  */
 const LOCK_TRIES = 5;
+
+/**
+ * Runs a statement that is not used for rows, and returns how many it has changed. Node.js always reads the connection's
+ * last rowid afterwards. As a number, one beyond 2^53 would fail the call after its work, even that of a `rollback`.
+ */
+export function runStatement(statement: StatementSync, ...parameters: readonly SQLInputValue[]): number {
+  statement.setReadBigInts(true);
+  return Number(statement.run(...parameters).changes);
+}
 
 export class SqliteConnection {
   readonly database: DatabaseSync;
@@ -41,7 +50,16 @@ export class SqliteConnection {
    * Returns one of Hotspare's own statements, from a fixed set of texts. Run it only while the authorizer's mode is
    * `internal`.
    */
-  prepareInternal(sql: string): StatementSync {
+  prepareInternal(sql: string): Omit<StatementSync, "run"> {
+    return this.#compiled(sql);
+  }
+
+  /** Runs such a statement for its effect, and returns how many rows it has changed. */
+  runInternal(sql: string, ...parameters: readonly SQLInputValue[]): number {
+    return runStatement(this.#compiled(sql), ...parameters);
+  }
+
+  #compiled(sql: string): StatementSync {
     const known = this.#internal.get(sql);
     if (known) return known;
     const statement = this.database.prepare(sql);
@@ -68,7 +86,7 @@ export class SqliteConnection {
   begin(): void {
     for (let tries = 1; ; tries += 1) {
       try {
-        this.prepareInternal("begin immediate").run();
+        this.runInternal("begin immediate");
         return;
       } catch (error) {
         if (!isLocked(error)) throw error;
@@ -79,12 +97,12 @@ export class SqliteConnection {
   }
 
   commit(): void {
-    this.prepareInternal("commit").run();
+    this.runInternal("commit");
   }
 
   /** Rolls the transaction back, if there is one: SQLite ends it by itself after some errors. */
   rollback(): void {
-    if (this.database.isTransaction) this.prepareInternal("rollback").run();
+    if (this.database.isTransaction) this.runInternal("rollback");
   }
 
   close(): void {

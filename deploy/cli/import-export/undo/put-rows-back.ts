@@ -1,5 +1,6 @@
 /** Writes the rows that a database has lost back into it, from its earlier state. Rows that came later stay. */
 import type { DatabaseSync } from "node:sqlite";
+import { runStatement } from "../../../../host/store/sqlite/connection.ts";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
 import { reasonOf } from "../../../../shared/errors.ts";
 import {
@@ -124,4 +125,4 @@ function createAgain(db: DatabaseSync, table: string): readonly string[] {
 
 const kindOf = (db: DatabaseSync, table: string, schema = "main") =>
   db.prepare("select type, wr from pragma_table_list(?) where schema = ?").get(table, schema);
-const changesOf = (db: DatabaseSync, sql: string): number => Number(db.prepare(sql).run().changes);
+const changesOf = (db: DatabaseSync, sql: string): number => runStatement(db.prepare(sql));

@@ -1,6 +1,7 @@
 /** The present database of an existing server. `undo` writes to it like any other program that opens the file. */
 import { join, relative } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { runStatement } from "../../../../host/store/sqlite/connection.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError, reasonOf } from "../../../../shared/errors.ts";
 import type { PoolId } from "../../../../shared/ids.ts";
@@ -58,7 +59,7 @@ export function putBack(db: DatabaseSync, look: Look, { withChanges, skipsTrigge
     const skipped = skipsTriggers ? findTriggerWrites(db, lost).map(({ trigger }) => trigger) : [];
     const corrections = skipsTriggers ? [] : formerValues(db, lost, withChanges);
     const back = withoutTriggers(db, skipped, () => putRowsBack(db, lost, withChanges));
-    for (const [sql, ...values] of corrections) db.prepare(sql).run(...values);
+    for (const [sql, ...values] of corrections) runStatement(db.prepare(sql), ...values);
     if (violations() > before) throw new Error("rows would refer to missing ones");
     db.exec("commit");
     return back;
