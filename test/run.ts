@@ -10,7 +10,7 @@ import { KEPT_VARIABLE } from "./kept-folder.ts";
 import { runChild, type ChildEnd } from "./run-child.ts";
 import { makeTemporaryRoot, removeTemporaryRoot } from "./temporary-root.ts";
 
-const NEEDED_NODE = 24;
+const NEEDED_NODE = 26;
 /** Options that vitest answers without running tests. */
 const QUESTIONS: ReadonlySet<string> = new Set(["--help", "-h", "--version", "-v"]);
 const WRONG_USAGE = 64;

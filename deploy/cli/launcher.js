@@ -4,15 +4,9 @@
  * report the version that is needed. Runs dist/, which starts three times as fast, or in a checkout the source if that is newer or was
  * asked for by its condition.
  */
-var NEEDED = "24.15";
+var NEEDED = 26;
 var SOURCES = ["deploy", "host", "proxy", "shared"];
 var found = process.version.slice(1);
-
-function isOlder(one, other) {
-  var a = one.split(".").map(Number);
-  var b = other.split(".").map(Number);
-  return a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
-}
 
 /**
  * Returns a folder in one that belongs to this user. Another user who can write there decides what this program runs: `sudo` may keep the
@@ -77,13 +71,13 @@ function programIn(modules) {
   return isNewer ? "./main.ts" : "../../dist/deploy/cli/main.js";
 }
 
-if (isOlder(found, NEEDED)) {
+if (parseInt(found, 10) < NEEDED) {
   console.error(
     "hotspare: Node.js " +
       found +
       " is too old. Install " +
       NEEDED +
-      " or newer, for a project with `npm install node@24` in its folder (HS_NODE_VERSION)",
+      " or newer, for a project with `npm install node@26` in its folder (HS_NODE_VERSION)",
   );
   process.exitCode = 78;
 } else {

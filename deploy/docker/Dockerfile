@@ -1,5 +1,5 @@
 # An image of one node: `docker build -f deploy/docker/Dockerfile -t hotspare .` in the checkout. See docs/install.md, "In containers".
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json ./
 RUN npm ci --ignore-scripts --no-audit --no-fund
@@ -7,7 +7,7 @@ COPY . .
 # `prepack` compiles; the result is the package that npm would publish.
 RUN npm pack --pack-destination /tmp
 
-FROM node:24-slim
+FROM node:26-slim
 # A host that must stop at once kills itself, which the kernel does not allow for pid 1. So tini has that pid. It forwards
 # signals and collects processes that a hook leaves behind. The address helper uses nft.
 RUN apt-get update \

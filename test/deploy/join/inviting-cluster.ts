@@ -171,7 +171,7 @@ class Tap {
 
   #carry(from: Socket, to: Socket): void {
     this.#sockets.add(from);
-    from.on("data", (bytes) => this.heard.push(bytes));
+    from.on("data", (bytes: Buffer) => this.heard.push(bytes));
     from.on("error", () => to.destroy());
     from.pipe(to);
   }

@@ -6,7 +6,10 @@ import { RequestScope } from "../../../host/app/request-scope.ts";
 const PARSERS = {
   "is parsed into a buffer": { body: (payload: Buffer) => payload, inMemory: true },
   "is read as a stream": { body: (payload: Buffer) => Readable.from([payload]), inMemory: false },
-  "is read as a stream of the web": { body: (payload: Buffer) => new Blob([payload]).stream(), inMemory: false },
+  "is read as a stream of the web": {
+    body: (payload: Buffer) => new Blob([Uint8Array.from(payload)]).stream(),
+    inMemory: false,
+  },
   "is ignored": { body: () => undefined, inMemory: false },
 };
 

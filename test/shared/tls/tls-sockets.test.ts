@@ -236,7 +236,7 @@ describe("a connection with TLS", () => {
   ])("rejects a server of %s, and sends it nothing of the request", async (_, files) => {
     const received: Buffer[] = [];
     const server = createTlsServer(pem(files), (socket) => {
-      socket.on("data", (bytes) => received.push(bytes));
+      socket.on("data", (bytes: Buffer) => received.push(bytes));
       socket.on("error", () => undefined);
     });
     server.listen(0, "127.0.0.1");

@@ -63,7 +63,7 @@ export function sendBytes({ host, port }: Address, bytes: Buffer): Promise<RawAn
   return new Promise((resolve, reject) => {
     const socket = connect(port, host);
     const chunks: Buffer[] = [];
-    socket.on("data", (chunk) => chunks.push(chunk));
+    socket.on("data", (chunk: Buffer) => chunks.push(chunk));
     socket.on("error", reject);
     socket.on("close", () => resolve(parseAnswer(Buffer.concat(chunks))));
     socket.write(bytes);

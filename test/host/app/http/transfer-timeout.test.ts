@@ -45,7 +45,9 @@ beforeEach(async () => {
   listener = new AppListener({ servers: [server], clock, sockets: systemSockets, log: silent });
   address = await listener.listen({ host: "127.0.0.1", port: 0 });
   client = connect(address);
-  client.on("data", (chunk) => (text += chunk.subarray(0, 1000).toString("latin1"))).on("error", () => undefined);
+  client
+    .on("data", (chunk: Buffer) => (text += chunk.subarray(0, 1000).toString("latin1")))
+    .on("error", () => undefined);
 });
 afterEach(async () => {
   client.destroy();
