@@ -1,4 +1,5 @@
 /** Hands a message to a mail server. */
+import { isIPv6 } from "node:net";
 import type { NotifyConfig } from "../../shared/config/settings/config.ts";
 import { isLoopback } from "../../shared/net/address.ts";
 import type { NoticeText } from "./notice-text.ts";
@@ -22,7 +23,7 @@ export async function sendMail({ server, to, from }: Mail, text: NoticeText, sig
   const { host, port, secure, user, password } = readServer(server.reveal());
   // Loaded when there is something to tell, so that a proxy stays small.
   const { createTransport } = await import("nodemailer");
-  const sender = from ?? (user?.includes("@") ? user : `hotspare@${host}`);
+  const sender = from ?? (user?.includes("@") ? user : `hotspare@${isIPv6(host) ? `[IPv6:${host}]` : host}`);
   const isHere = isLoopback(host);
   const transport = createTransport({
     host,

@@ -29,9 +29,9 @@ export class MailBox {
     this.#server.on("error", () => undefined);
   }
 
-  static async open(options: SMTPServerOptions = {}, port = 0): Promise<MailBox> {
+  static async open(options: SMTPServerOptions = {}, port = 0, host = "127.0.0.1"): Promise<MailBox> {
     const box = new MailBox(options);
-    box.#server.listen(port, "127.0.0.1");
+    box.#server.listen(port, host);
     await once(box.#server.server, "listening");
     return box;
   }

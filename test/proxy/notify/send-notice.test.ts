@@ -1,5 +1,6 @@
 /** Messages to a real mail server and a real HTTP server: texts stay texts, and no error shows a secret. */
 import { execFileSync } from "node:child_process";
+import { networkInterfaces } from "node:os";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { NotifyConfig } from "../../../shared/config/settings/config.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
@@ -50,6 +51,14 @@ describe("a mail", () => {
       "Start host-a.",
     ])
       expect(arrived.split("\r\n")).toContain(line);
+  });
+
+  const hasIPv6 = Object.values(networkInterfaces()).some((own) => own?.some(({ address }) => address === "::1"));
+  it.runIf(hasIPv6)("has a valid sender if its server has only an IPv6 address", async () => {
+    await box.close();
+    box = await MailBox.open({}, 0, "::1");
+    expect(await send(wayOf(`mail: ops@example.org, smtp: "smtp://[::1]:${box.port}"`), TEXT, signal)).toBeNull();
+    expect(box.mails[0]).toMatch(/^From: <?hotspare@\[IPv6:::1\]/im);
   });
 
   it("keeps a text with line breaks in its header", async () => {
