@@ -188,7 +188,8 @@ interface Metric {
   readonly values: readonly { readonly value: number }[];
 }
 
-const asRegistry = (metrics: MetricsSnapshot): Registry => AggregatorRegistry.aggregate([[...metrics]]) as Registry;
+const asRegistry = (metrics: MetricsSnapshot): Registry =>
+  AggregatorRegistry.aggregate<Registry["contentType"]>([[...metrics]]);
 
 /** Adds the time since the last update to an age, so that a main thread that hangs does not look healthy. */
 function aged(metric: Metric, byMs: number): Metric {

@@ -25,7 +25,7 @@ export function accountKey(secret: KeyObject): AccountKey {
   const jwk = { crv: "P-256", kty: "EC", x, y };
   const key = createPrivateKey({ key: { ...jwk, d }, format: "jwk" });
   return {
-    key: key.export({ type: "pkcs8", format: "pem" }).toString(),
+    key: key.export({ type: "pkcs8", format: "pem" }),
     thumbprint: createHash("sha256").update(JSON.stringify(jwk)).digest("base64url"),
   };
 }

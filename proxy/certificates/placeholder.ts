@@ -12,12 +12,13 @@ const [BEGIN, END] = [new Date("2020-01-01"), new Date("2049-12-31")];
 
 export async function makePlaceholder(): Promise<NonNullable<ShownCertificates["placeholder"]>> {
   // Only a proxy without a certificate needs these modules.
+  await import("reflect-metadata"); // The next one does not load without it.
   const { X509CertificateGenerator } = await import("@peculiar/x509");
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await X509CertificateGenerator.createSelfSigned(
     { serialNumber: "01", name: NAME, notBefore: BEGIN, notAfter: END, signingAlgorithm: ALGORITHM, keys },
     webcrypto,
   );
-  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" }).toString();
+  const key = KeyObject.from(keys.privateKey).export({ type: "pkcs8", format: "pem" });
   return { cert: certificate.toString("pem"), key };
 }

@@ -1,5 +1,5 @@
 /** Tests the checker of lists: it accepts correct ones and detects every kind of damage. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkAppendLists, type AppendListCall } from "./append-list.ts";
 import { afterAll, instants, type Instant } from "./instants.ts";
@@ -65,16 +65,16 @@ const lastOf = (calls: readonly AppendListCall[]): readonly string[] => {
 describe("a good list", () => {
   const lists = instants(40).map(listOf);
 
-  test("passes", () => {
-    fc.assert(
+  test("passes", async () => {
+    await fc.assert(
       fc.property(lists, (calls) => {
         expect(checkAppendLists(calls)).toEqual({ ok: true });
       }),
     );
   });
 
-  test("whose last read doubles a value, or shows one that nobody appended, does not", () => {
-    fc.assert(
+  test("whose last read doubles a value, or shows one that nobody appended, does not", async () => {
+    await fc.assert(
       fc.property(lists, fc.nat(), (calls, at) => {
         const values = lastOf(calls);
         fc.pre(values.length > 0);
@@ -85,8 +85,8 @@ describe("a good list", () => {
     );
   });
 
-  test("whose last read lacks an acknowledged value does not", () => {
-    fc.assert(
+  test("whose last read lacks an acknowledged value does not", async () => {
+    await fc.assert(
       fc.property(lists, fc.nat(), (calls, at) => {
         const acknowledged = calls.flatMap((call) =>
           call.call === "append" && call.outcome === "ok" ? call.value : [],
@@ -98,8 +98,8 @@ describe("a good list", () => {
     );
   });
 
-  test("with two values swapped that did not overlap does not", () => {
-    fc.assert(
+  test("with two values swapped that did not overlap does not", async () => {
+    await fc.assert(
       fc.property(lists, (calls) => {
         const values = lastOf(calls);
         const [first, last] = [values[0], values.at(-1)];

@@ -1,5 +1,5 @@
 /** Tests the checker of the bank: it accepts transfers in any order, and detects torn reads and changed totals. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkBank, type BankRead } from "./bank.ts";
 import type { Outcome } from "./timed-call.ts";
@@ -44,8 +44,8 @@ describe("the bank", () => {
     });
   });
 
-  test("passes whatever is moved, and finds a read in the middle of any transfer", () => {
-    fc.assert(
+  test("passes whatever is moved, and finds a read in the middle of any transfer", async () => {
+    await fc.assert(
       fc.property(banks, fc.nat(), (transfers, at) => {
         const reads = transfers.map(({ whole }) => whole);
         expect(checkBank(reads, BANK)).toEqual({ ok: true });

@@ -1,5 +1,5 @@
 /** Tests the checker of counters: it accepts each increment once, with unknown outcomes, and detects lost, duplicate and stale ones. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkCounters, type CounterCall } from "./exactly-once-counter.ts";
 import { afterAll, instants, type Instant } from "./instants.ts";
@@ -42,16 +42,16 @@ describe("counters", () => {
   };
   const counters = instants(40).map(counterOf);
 
-  test("pass when good", () => {
-    fc.assert(
+  test("pass when good", async () => {
+    await fc.assert(
       fc.property(counters, (calls) => {
         expect(checkCounters(calls)).toEqual({ ok: true });
       }),
     );
   });
 
-  test("are refused when the last read is outside of what can be", () => {
-    fc.assert(
+  test("are refused when the last read is outside of what can be", async () => {
+    await fc.assert(
       fc.property(counters, fc.integer({ min: 1, max: 3 }), (calls, by) => {
         const [ok, unknown] = (["ok", "unknown"] as const).map(
           (outcome) => calls.filter((call) => call.call === "increment" && call.outcome === outcome).length,
@@ -65,8 +65,8 @@ describe("counters", () => {
     );
   });
 
-  test("are refused when two answers are swapped that did not overlap, or are the same", () => {
-    fc.assert(
+  test("are refused when two answers are swapped that did not overlap, or are the same", async () => {
+    await fc.assert(
       fc.property(counters, (calls) => {
         const answered = calls.filter((call) => call.call === "increment" && call.outcome === "ok");
         const [first, last] = [answered[0], answered.at(-1)];

@@ -1,5 +1,5 @@
 /** Tests the checker of sets: every later read contains the acknowledged elements, and nothing that was never added. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkFullSet, type FullSetCall } from "./full-set.ts";
 import { afterAll, instants, type Instant } from "./instants.ts";
@@ -41,16 +41,16 @@ describe("sets", () => {
   };
   const sets = instants(40).map(setOf);
 
-  test("pass when good", () => {
-    fc.assert(
+  test("pass when good", async () => {
+    await fc.assert(
       fc.property(sets, (calls) => {
         expect(checkFullSet(calls)).toEqual({ ok: true });
       }),
     );
   });
 
-  test("are refused when a later read lacks what was acknowledged, or has what nobody added", () => {
-    fc.assert(
+  test("are refused when a later read lacks what was acknowledged, or has what nobody added", async () => {
+    await fc.assert(
       fc.property(sets, fc.nat(), (calls, at) => {
         const last = calls.at(-1);
         const acknowledged = calls.flatMap((call) => (call.call === "add" && call.outcome === "ok" ? call.value : []));

@@ -1,5 +1,5 @@
 /** Calls for property tests that take effect at the instants 10, 20, 30 …, begin before them and end after them. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Outcome, TimedCall } from "./timed-call.ts";
 
 export interface Instant {

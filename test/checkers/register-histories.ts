@@ -1,5 +1,5 @@
 /** Random histories of one register for property tests: correct ones by construction, and arbitrary ones. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { RegisterCall, RegisterValue } from "./linearizability.ts";
 import type { Outcome } from "./timed-call.ts";
 

@@ -1,5 +1,5 @@
 /** Tests the checker of registers with correct and wrong histories, and compares it with a simple search of all orders. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { linearize, type RegisterCall, type RegisterValue } from "./linearizability.ts";
 import { anyHistory, goodHistory, isLinearizableByTrying } from "./register-histories.ts";
@@ -100,9 +100,9 @@ describe("registers", () => {
 });
 
 describe("the search", () => {
-  test("agrees with a trial of all orders", () => {
+  test("agrees with a trial of all orders", async () => {
     let bad = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(anyHistory(true), (calls) => {
         const expected = isLinearizableByTrying(calls);
         bad += expected ? 0 : 1;
@@ -113,8 +113,8 @@ describe("the search", () => {
     expect(bad).toBeGreaterThan(300);
   });
 
-  test("finds an order for every history that has one", () => {
-    fc.assert(
+  test("finds an order for every history that has one", async () => {
+    await fc.assert(
       fc.property(goodHistory({ calls: 60, cas: true }), (calls) => {
         expect(linearize(calls)).toBe("linearizable");
         expect(checkRegisters(calls).ok).toBe(true);
@@ -123,8 +123,8 @@ describe("the search", () => {
     );
   });
 
-  test("settles 500 calls that overlap by eights, good or bad, within its budget", () => {
-    fc.assert(
+  test("settles 500 calls that overlap by eights, good or bad, within its budget", async () => {
+    await fc.assert(
       fc.property(goodHistory({ calls: 500, atLeast: 500, cas: true }), (calls) => {
         expect(linearize(calls, null, 100_000)).toBe("linearizable");
         const stale: RegisterCall = { ...read(null, [5100, 5101]) };
@@ -136,9 +136,9 @@ describe("the search", () => {
 });
 
 describe("zones", () => {
-  test("agree with a trial of all orders wherever they apply", () => {
+  test("agree with a trial of all orders wherever they apply", async () => {
     let [applied, bad] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(anyHistory(false), (calls) => {
         const found = zonesOverlap(calls, null);
         if (found === null) return;
@@ -153,8 +153,8 @@ describe("zones", () => {
     expect(bad).toBeGreaterThan(100);
   });
 
-  test("agree with the search on long histories", () => {
-    fc.assert(
+  test("agree with the search on long histories", async () => {
+    await fc.assert(
       fc.property(goodHistory({ calls: 80, cas: false }), (calls) => {
         expect(zonesOverlap(calls, null)).toBe("linearizable");
         expect(linearize(calls)).toBe("linearizable");
@@ -167,8 +167,8 @@ describe("a good history that is damaged", () => {
   const history = goodHistory({ calls: 40, cas: true });
   const pick = fc.nat();
 
-  test("by a read that shows what nobody wrote is refused", () => {
-    fc.assert(
+  test("by a read that shows what nobody wrote is refused", async () => {
+    await fc.assert(
       fc.property(history, pick, (calls, at) => {
         const reads = calls.filter((call) => call.call === "read" && call.outcome === "ok");
         const damaged = reads[at % reads.length];
@@ -180,8 +180,8 @@ describe("a good history that is damaged", () => {
     );
   });
 
-  test("by a last read that misses the last acknowledged write is refused", () => {
-    fc.assert(
+  test("by a last read that misses the last acknowledged write is refused", async () => {
+    await fc.assert(
       fc.property(history, (calls) => {
         const settled = calls.filter(({ outcome }) => outcome === "ok");
         const endMs = Math.max(0, ...settled.map(({ completedMs }) => completedMs ?? 0));
@@ -192,8 +192,8 @@ describe("a good history that is damaged", () => {
     );
   });
 
-  test("by two values that take turns is refused", () => {
-    fc.assert(
+  test("by two values that take turns is refused", async () => {
+    await fc.assert(
       fc.property(history, (calls) => {
         const endMs = Math.max(0, ...calls.map(({ completedMs }) => completedMs ?? 0));
         const turns = ["a", "b", "a"].map((value, n) => read(value, [endMs + 10 + n * 2, endMs + 11 + n * 2]));

@@ -1,5 +1,5 @@
 /** Tests the checker of sessions: positions only grow within one session, independently of others. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { checkSessions, type SessionCall } from "./session.ts";
 
@@ -33,8 +33,8 @@ describe("sessions", () => {
     expect(checkSessions([call("s", 0, null, 5), { ...call("s", 2, 5, 4), outcome: "fail" }])).toEqual({ ok: true });
   });
 
-  test("pass while they grow, and are refused as soon as one goes back", () => {
-    fc.assert(
+  test("pass while they grow, and are refused as soon as one goes back", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(5), { minLength: 2, maxLength: 30 }), fc.nat(), (steps, at) => {
         let lsn = 1;
         const calls = steps.map((step, index) => call("s", index * 2, lsn, (lsn += step)));

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { putBack } from "../../../deploy/cli/import-export/undo/undo-in-server.ts";
 import { undo, type UndoChoices } from "../../../deploy/cli/import-export/undo/undo.ts";
@@ -167,7 +167,7 @@ test("undo brings every order back with its own lines, whatever was deleted and 
     after: orders(0),
   });
   await fc.assert(
-    fc.asyncProperty(history, async ({ lines, before, kept, after }) => {
+    fc.property(history, async ({ lines, before, kept, after }) => {
       const shop = new Shop(`${ORDERS}; ${lines}`);
       for (const [customer, products] of before) shop.order(customer, ...products);
       shop.remember();
@@ -320,7 +320,7 @@ test("undo gives each order its own customer and line, whoever returns, also if 
   const several = mails.filter(({ length }) => length === 0 || length > 2);
   const history = fc.record({ key: fc.constantFrom(...KEYS), before: several, after: mails, cascades: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(history, async ({ key, before, after, cascades }) => {
+    fc.property(history, async ({ key, before, after, cascades }) => {
       const shop = new Shop(`create table people (id ${key}, mail unique);
         create table orders (id integer primary key, person references people on delete cascade, at, status default 'new');
         ${LINES["numbers of their own"]}`);
@@ -420,7 +420,7 @@ test("the values of a dropped column come back by the steps that the command nam
 test("rows without a key come back once, however often the command runs, also after a VACUUM", async () => {
   const row = fc.record({ value: fc.nat(3), isDeleted: fc.boolean() });
   await fc.assert(
-    fc.asyncProperty(fc.array(row, { maxLength: 12 }), fc.boolean(), async (rows, isVacuumed) => {
+    fc.property(fc.array(row, { maxLength: 12 }), fc.boolean(), async (rows, isVacuumed) => {
       const shop = new Shop("create table tags (a, b default 'the same')");
       for (const { value } of rows) shop.db.prepare("insert into tags (a) values (?)").run(value);
       const values = (): unknown => shop.db.prepare("select a from tags order by a").all();

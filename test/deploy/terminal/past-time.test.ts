@@ -1,5 +1,5 @@
 /** What people write for a past time. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { readPastTime } from "../../../deploy/cli/terminal/past-time.ts";
 import { WallClock } from "../../../shared/config/settings/schedules/wall-clock.ts";
@@ -55,7 +55,7 @@ test.each([
   expect(read(text, now)).toBe(expected);
 });
 
-test("any text is read as a past time or a problem, and a written time is read back", () => {
+test("any text is read as a past time or a problem, and a written time is read back", async () => {
   const zones = fc.constantFrom("Europe/Berlin", "America/New_York", "Asia/Kolkata", "Australia/Lord_Howe", "UTC");
   const pieces = fc.constantFrom(
     "10:42",
@@ -76,14 +76,14 @@ test("any text is read as a past time or a problem, and a written time is read b
     fc.array(pieces).map((some) => some.join("")),
   );
   const times = fc.integer({ min: 86_400_000, max: Date.parse("2040-01-01") });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, times, zones, (text, nowMs, local) => {
       const found = readPastTime(text, { nowMs, zone: local });
       expect("problem" in found || (found.atMs >= 0 - UNTIL_DAY_MS && found.atMs <= nowMs)).toBe(true);
     }),
     { seed: SEED, numRuns: 2000 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(times, zones, (ms, local) => {
       const minuteMs = Math.floor(ms / 60_000) * 60_000;
       const name = new WallClock(local).nameOf(minuteMs);

@@ -3,7 +3,7 @@
  * created again, and the reader stops and continues at any point, even while it lists the space again. At the end its
  * copy must equal the space.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { standardAppSettings } from "../../../host/app/app-settings.ts";
 import { loadApp } from "../../../host/runtime/load-app.ts";
@@ -125,5 +125,5 @@ it("a reader of changes that stops and continues anywhere ends with exactly the 
     const state = listed.documents.map(({ id, value }) => [id, JSON.stringify(value)] as const);
     expect(reader.copy).toEqual(new Map(state));
   };
-  await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), run), { numRuns: 60 });
+  await fc.assert(fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), run), { numRuns: 60 });
 });

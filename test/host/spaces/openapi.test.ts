@@ -8,7 +8,7 @@ import { request as httpRequest, type IncomingHttpHeaders } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Validator } from "@seriousme/openapi-schema-validator";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { loadApp } from "../../../host/runtime/load-app.ts";
 import { serveStandalone } from "../../../host/api/serve-standalone.ts";
@@ -93,9 +93,9 @@ it("every operation answers as the API document says, to valid and to invalid re
       if (method === "DELETE" && round < ROUNDS && round % 3 < 2) continue;
       // Similar seeds would begin with similar values.
       const drawn = { seed: Math.imul(SEED + round * 1000 + at, 0x9e3779b1), numRuns: 1 };
-      const [right] = fc.sample(questionOf(method, path, operation), drawn) as [Question];
+      const [right] = (await fc.sample(questionOf(method, path, operation), drawn)) as [Question];
       if ((await judged(right, operation, round)).status < 400) served.add(operation.operationId);
-      const [wrong] = fc.sample(fc.constantFrom(...spoilt(right, path, operation)), drawn) as [Question];
+      const [wrong] = (await fc.sample(fc.constantFrom(...spoilt(right, path, operation)), drawn)) as [Question];
       const { status } = await judged(wrong, wrong.method === method ? operation : null, round);
       // A 503 was checked before: the request also asks for a future state, which the server checks first.
       expect([status === 503 || Math.floor(status / 100) === 4, told(wrong, round)]).toEqual([

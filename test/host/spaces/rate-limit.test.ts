@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { standardAppSettings } from "../../../host/app/app-settings.ts";
 import { loadApp } from "../../../host/runtime/load-app.ts";
@@ -9,9 +9,9 @@ import { startStandaloneApp } from "../app/http/standalone-app.ts";
 const RATE = { requests: 10, burst: 5, waitMs: 30_000 };
 
 describe("the rate limit", () => {
-  it("never refuses a client that kept to it when sending, however long and in whatever order requests arrive", () => {
+  it("never refuses a client that kept to it when sending, however long and in whatever order requests arrive", async () => {
     const gapsMs = fc.array(fc.record({ gapMs: fc.nat(400), waitedMs: fc.nat(RATE.waitMs) }), { maxLength: 400 });
-    fc.assert(
+    await fc.assert(
       fc.property(gapsMs, (gaps) => {
         const client = new RateLimiter();
         let nowMs = 0;

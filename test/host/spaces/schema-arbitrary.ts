@@ -2,7 +2,7 @@
  * Generates values that a JSON schema accepts, and some that it does not. An unknown keyword in a schema fails the
  * test.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { TSchema } from "typebox";
 import { Compile } from "typebox/compile";
 import { unreachable } from "../../../shared/errors.ts";

@@ -1,5 +1,5 @@
 import { DatabaseSync } from "node:sqlite";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { readChangedKeys, type RowKey } from "../../../host/store/changes/changed-keys.ts";
 import type { Parameter } from "../../../host/store/sqlite/db.ts";
@@ -72,7 +72,7 @@ describe("the keys in a change set of SQLite", () => {
     expect(keysIn(changesetOf("insert into anything values (?, 1)", key))).toEqual([["anything", [key]]]);
   });
 
-  it("are read, or cause an error, without an endless loop for any bytes", () => {
+  it("are read, or cause an error, without an endless loop for any bytes", async () => {
     const good = changesetOf("update numbers set v = 'longer'; delete from pairs; insert into texts values (1.5, 'k')");
     const damaged = fc
       .tuple(fc.nat(good.length - 1), fc.uint8Array({ minLength: 1, maxLength: 6 }), fc.nat(good.length))
@@ -82,7 +82,7 @@ describe("the keys in a change set of SQLite", () => {
         return copy.subarray(0, length + bytes.length);
       });
     let refused = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), damaged), (bytes) => {
         try {
           readChangedKeys(bytes, () => undefined);

@@ -2,7 +2,7 @@
  * Indexes whose triggers do not cover every change of the indexed rows. New schemas with such an index are refused; these
  * pools have them since an earlier version, which published their definitions.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { SchemaEntry } from "../../../host/store/schema/schema-entries.ts";
 import type { Db } from "../../../host/store/sqlite/db.ts";
@@ -199,10 +199,10 @@ const statement = fc
     shape.replace("T", table).replaceAll("A", `${a}`).replaceAll("B", `${b}`).replaceAll("C", `${c}`),
   );
 
-it("a standby has the boxes of the primary, whatever the writes of a batch do to a row", () => {
+it("a standby has the boxes of the primary, whatever the writes of a batch do to a row", async () => {
   using replicas = pool(...TABLES.map(tableWithBoxes));
   const boxes = `${TABLES.map((name) => `select '${name}', * from ${name}_box`).join(" union all ")} order by 1, 2`;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.array(statement, { minLength: 1, maxLength: 5 }), { minLength: 1, maxLength: 4 }),
       (writes) => {

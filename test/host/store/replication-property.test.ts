@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Write } from "../../../host/store/store.ts";
 import { dump, hashOf, keyOf, Replicas } from "./replicas.ts";
@@ -100,11 +100,11 @@ const writeOf = ({ statements, ending, keyed }: Step, name: string): Write => ({
 });
 
 describe("after any writes of a primary", () => {
-  it("a standby that applies its records has the same rows and the same state hash", () => {
+  it("a standby that applies its records has the same rows and the same state hash", async () => {
     using replicas = new Replicas(SCHEMA);
     let batches = 0;
     let changed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 1, maxLength: 5 }), (steps) => {
         batches += 1;
         const before = replicas.journal.length;

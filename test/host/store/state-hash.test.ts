@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { backup, DatabaseSync } from "node:sqlite";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
 import { stateHash } from "../../../host/store/state-hash.ts";
 
@@ -26,13 +26,13 @@ const hashOf = (sql: string): string => stateHash(database(sql));
 const TABLE = "create table t (k any primary key not null, v) without rowid;";
 
 describe("the state hash is the same", () => {
-  test("for the same rows in another order of writing", () => {
-    fc.assert(
+  test("for the same rows in another order of writing", async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.tuple(fc.string(), fc.oneof(fc.string(), fc.integer(), fc.double({ noNaN: true }))), {
           selector: ([key]) => key,
         }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         (rows, chance) => {
           const shuffled = rows
             .map((row) => ({ row, at: chance.next().value as number }))

@@ -1,5 +1,5 @@
 /** Observations of proxies for tests: an origin creates each of its versions once. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
 import type { Observation } from "../../../shared/wire/messages.ts";
 import type { ObservationContent } from "../../../proxy/core/gossip/observation.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { WaitQueue } from "../../../proxy/core/routing/wait-queue.ts";
 import type { ProxyEvent } from "../../../proxy/core/proxy-event.ts";
@@ -68,8 +68,8 @@ function eventOf(made: Exclude<Made, { type: "configure" }>, nowMs: number): Pro
 }
 
 describe("after any events in any order (I11)", () => {
-  it("the epoch of a pool never decreases, and its route has the epoch of the newest serving host", () => {
-    fc.assert(
+  it("the epoch of a pool never decreases, and its route has the epoch of the newest serving host", async () => {
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 80 }), (events) => {
         const world = new World();
         let newest = 0;
@@ -89,8 +89,8 @@ describe("after any events in any order (I11)", () => {
     );
   });
 
-  it("there is one order at a time, and none to a host that is down", () => {
-    fc.assert(
+  it("there is one order at a time, and none to a host that is down", async () => {
+    await fc.assert(
       fc.property(fc.array(event, { maxLength: 80 }), (events) => {
         const world = new World();
         for (const made of events) {
@@ -109,14 +109,14 @@ describe("after any events in any order (I11)", () => {
     );
   });
 
-  it("waiting requests stay within their limits, leave once, and go in the order of their arrival", () => {
+  it("waiting requests stay within their limits, leave once, and go in the order of their arrival", async () => {
     const action = fc.oneof(
       fc.record({ type: fc.constant("park" as const), bytes: fc.nat(40), waitMs: fc.nat(50) }),
       fc.record({ type: fc.constant("leave" as const), item: fc.nat(60) }),
       fc.record({ type: fc.constant("release" as const), count: fc.nat(5) }),
       fc.record({ type: fc.constant("expire" as const), ms: fc.nat(30) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 100 }), (actions) => {
         const parking = new WaitQueue<number>({ requests: 5, bytes: 100 });
         const inside = new Map<number, number>();

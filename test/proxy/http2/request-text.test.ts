@@ -1,5 +1,5 @@
 /** Rejects a part that would exceed its place in a head of HTTP/1.1 before it is inserted, even if an earlier check missed it. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { HttpRejection } from "../../../proxy/http1/http-rejection.ts";
 import { parseRequestHead } from "../../../proxy/http1/request-head.ts";
@@ -77,7 +77,7 @@ describe("the HTTP/1 text for a request over HTTP/2", () => {
     expect(statusOf(() => parseRequestHead(head, { isTrusted: false }))).toBe(405);
   });
 
-  it("is refused, or has exactly the lines of its fields, for random fields", () => {
+  it("is refused, or has exactly the lines of its fields, for random fields", async () => {
     const octets = fc.string({
       unit: fc.integer({ min: 0, max: 255 }).map((code) => String.fromCharCode(code)),
       maxLength: 6,
@@ -86,7 +86,7 @@ describe("the HTTP/1 text for a request over HTTP/2", () => {
     const part = fc.oneof(plain, octets);
     const method = fc.oneof(part, fc.constantFrom("GET", "PUT"));
     let made = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(method, part, fc.array(fc.tuple(part, part), { maxLength: 3 }), (method, path, fields) => {
         const all = [":method", method, ":scheme", "https", ":authority", "h", ":path", `/${path}`, ...fields.flat()];
         if (statusOf(() => text(all)) !== 200) return;

@@ -1,6 +1,6 @@
 /** Limits the cost of one HTTP/2 client: each way to make the proxy work for nothing ends, and other clients are served meanwhile. */
 import { constants, type ClientHttp2Session } from "node:http2";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { afterAll, afterEach, beforeEach, describe, expect, it } from "vitest";
 import { Authority } from "../../certificates.ts";
 import { until } from "../../until.ts";
@@ -185,7 +185,7 @@ describe("a flood over HTTP/2", () => {
     const types = fc.oneof(fc.constantFrom(FRAME.headers, FRAME.data, FRAME.reset), fc.nat({ max: 12 }));
     const frames = fc.array(fc.tuple(types, flags, fc.nat({ max: 9 }), payloads), { minLength: 1, maxLength: 30 });
     await fc.assert(
-      fc.asyncProperty(frames, fc.boolean(), async (sent, leavesAtOnce) => {
+      fc.property(frames, fc.boolean(), async (sent, leavesAtOnce) => {
         const client = await RawH2.open(plane.address, authority.ca);
         for (const [type, flag, stream, payload] of sent) client.frame(type, flag, stream, payload);
         if (!leavesAtOnce) await new Promise((resolve) => setImmediate(resolve));

@@ -1,5 +1,5 @@
 /** Tests the parts of the parent that need no process. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Counter, Gauge, Histogram, Registry } from "prom-client";
 import { describe, expect, it } from "vitest";
 import { HotspareError } from "../../../shared/errors.ts";
@@ -19,9 +19,9 @@ import { VirtualTime } from "../../simulation/virtual-time.ts";
 import { MAIN, poolConfig } from "../relay/plane.ts";
 
 describe("the workers' shares of the limit on waiting requests", () => {
-  it("make up the whole, and differ by one at most", () => {
+  it("make up the whole, and differ by one at most", async () => {
     const whole = fc.record({ requests: fc.nat(1_000_000), bytes: fc.nat(64 * 2 ** 20), waitMs: fc.nat(3_600_000) });
-    fc.assert(
+    await fc.assert(
       fc.property(whole, fc.integer({ min: 1, max: 64 }), (park, count) => {
         const shares = Array.from(
           { length: count },

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   estimateOffset,
@@ -88,8 +88,8 @@ const event = fc.record({
 });
 
 describe("an estimate of another clock", () => {
-  it("is never further from the truth than its error, however long messages take and whichever clock is set", () => {
-    fc.assert(
+  it("is never further from the truth than its error, however long messages take and whichever clock is set", async () => {
+    await fc.assert(
       fc.property(rate, rate, setMs, setMs, fc.array(event, { minLength: 1, maxLength: 20 }), (...drawn) => {
         const [ownRate, peerRate, ownSetMs, peerSetMs, events] = drawn;
         const two = new Two({ ownRate, peerRate, ownSetMs, peerSetMs });

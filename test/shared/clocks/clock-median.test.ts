@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
   minimumErrorMs,
@@ -152,8 +152,8 @@ describe("the comparison of clocks", () => {
       );
     });
 
-  it("blames exactly the clocks beyond the limit and the errors, while most clocks are right", () => {
-    fc.assert(
+  it("blames exactly the clocks beyond the limit and the errors, while most clocks are right", async () => {
+    await fc.assert(
       fc.property(clocks, ([right, wrong]) => {
         const all = [...right, ...wrong];
         const offsets = seen(
@@ -165,8 +165,8 @@ describe("the comparison of clocks", () => {
     );
   });
 
-  it("is never further from the true median than its error", () => {
-    fc.assert(
+  it("is never further from the true median than its error", async () => {
+    await fc.assert(
       fc.property(clocks, ([right, wrong]) => {
         const all = [...right, ...wrong];
         const truths = all.map(({ truthMs }) => truthMs).toSorted((one, other) => one - other);
@@ -183,8 +183,8 @@ describe("the comparison of clocks", () => {
     );
   });
 
-  it("blames neither of two nodes, however they differ", () => {
-    fc.assert(
+  it("blames neither of two nodes, however they differ", async () => {
+    await fc.assert(
       fc.property(fc.double({ noNaN: true, min: -1e9, max: 1e9 }), (offsetMs) => {
         expect(named(seen([0, 0], [offsetMs, 0]))).toEqual([]);
       }),

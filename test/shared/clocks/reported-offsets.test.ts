@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { withReportedOffsets } from "../../../shared/clocks/peer-clocks.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
@@ -36,11 +36,11 @@ describe("the clock of a node that only other nodes reach", () => {
     expect(withReportedOffsets(own, seen)).toEqual(own);
   });
 
-  it("is never further off than the error, if all reports are within their errors", () => {
+  it("is never further off than the error, if all reports are within their errors", async () => {
     const offset = fc.integer({ min: -1000, max: 1000 });
     const error = fc.integer({ min: 0, max: 50 });
     const wrong = fc.double({ min: -1, max: 1, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(offset, offset, error, error, wrong, wrong, (near, far, e1, e2, w1, w2) => {
         const heard = new Map([...own, [NEAR, { offsetMs: near + w1 * e1, errorMs: e1 }]]);
         const told = new Map([[NEAR, [{ node: FAR, offsetMs: far - near + w2 * e2, errorMs: e2 }]]]);

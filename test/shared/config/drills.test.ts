@@ -1,5 +1,5 @@
 /** The key `drills`: a time in the calendar as people say it. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { cronOfWords } from "../../../shared/config/settings/schedules/calendar-words.ts";
 import { nextRunMs } from "../../../shared/config/settings/schedules/schedule.ts";
@@ -43,7 +43,7 @@ describe("drills.every", () => {
     );
   });
 
-  it("turns any words into nothing, or into a line that has a next run", () => {
+  it("turns any words into nothing, or into a line that has a next run", async () => {
     const word = fc.constantFrom(
       "first",
       "last",
@@ -60,7 +60,7 @@ describe("drills.every", () => {
     );
     const text = fc.array(fc.oneof(word, fc.string({ maxLength: 3 })), { maxLength: 5 }).map((all) => all.join(" "));
     const isUsable = (every: string | null): boolean => every === null || nextRunMs({ every }, NOW_MS) !== null;
-    fc.assert(
+    await fc.assert(
       fc.property(text, (words) => isUsable(cronOfWords(words))),
       { seed: 1, numRuns: 3000 },
     );

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatByteSize, parseByteSize } from "../../../shared/config/settings/byte-size.ts";
 import { formatDuration, parseDuration } from "../../../shared/config/settings/duration.ts";
@@ -37,8 +37,8 @@ describe("durations", () => {
     "9999999999999999d",
   ])("%j is refused rather than guessed", (text) => expect(parseDuration(text)).toBeNull());
 
-  it("reads back every duration it writes", () => {
-    fc.assert(fc.property(fc.maxSafeNat(), (ms) => parseDuration(formatDuration(ms)) === ms));
+  it("reads back every duration it writes", async () => {
+    await fc.assert(fc.property(fc.maxSafeNat(), (ms) => parseDuration(formatDuration(ms)) === ms));
   });
 });
 
@@ -59,8 +59,8 @@ describe("sizes", () => {
     expect(parseByteSize(text)).toBeNull(),
   );
 
-  it("reads back every size it writes", () => {
-    fc.assert(fc.property(fc.maxSafeNat(), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes));
+  it("reads back every size it writes", async () => {
+    await fc.assert(fc.property(fc.maxSafeNat(), (bytes) => parseByteSize(formatByteSize(bytes)) === bytes));
   });
 });
 
@@ -86,9 +86,9 @@ describe("addresses", () => {
     "[nonsense]:80",
   ])("%j is refused", (text) => expect(parseAddress(text)).toBeNull());
 
-  it("are read back as they were written", () => {
+  it("are read back as they were written", async () => {
     const host = fc.oneof(fc.ipV4(), fc.ipV6());
-    fc.assert(
+    await fc.assert(
       fc.property(host, fc.integer({ min: 1, max: 65_535 }), (name, port) => {
         const address = parseAddress(formatAddress({ host: name, port }));
         expect(address).toEqual({ host: name.toLowerCase(), port });

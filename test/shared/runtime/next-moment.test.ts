@@ -1,9 +1,9 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { nextMomentMs } from "../../../shared/runtime/next-moment.ts";
 
-test("periodic tasks with the same interval run at its multiples, after a wait of about one interval at most", () => {
-  fc.assert(
+test("periodic tasks with the same interval run at its multiples, after a wait of about one interval at most", async () => {
+  await fc.assert(
     fc.property(fc.double({ min: 0, max: 1e9, noNaN: true }), fc.integer({ min: 20, max: 10_000 }), (nowMs, gapMs) => {
       const atMs = nextMomentMs(nowMs, gapMs);
       expect(atMs % gapMs).toBe(0);

@@ -2,7 +2,7 @@
  * A proxy that receives only what changed of a host's pools has the same view as one that receives all of them, over
  * histories with lost, late and repeated answers, restarts and clones.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { applyPoolChanges } from "../../../shared/wire/pool-changes.ts";
 import {
@@ -71,9 +71,9 @@ const event = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: fc.constant("lose"), which: fc.nat(7) }) },
 );
 
-test("a host's changes lead to its whole report, whatever is lost, late or repeated, and whichever clone answers", () => {
+test("a host's changes lead to its whole report, whatever is lost, late or repeated, and whichever clone answers", async () => {
   let changesApplied = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 60, size: "max" }), (events) => {
       // The second one is a clone of the first, which continues in the same term.
       let hosts: readonly [Host, Host] = [FIRST, FIRST];

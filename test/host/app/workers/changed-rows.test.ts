@@ -1,6 +1,6 @@
 /** A reader that reads only the reported rows again must end with the current state. */
 import { DatabaseSync } from "node:sqlite";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { PURGE_KEYS } from "../../../../host/store/idempotency-keys.ts";
 import { ChangedRows } from "../../../../host/app/workers/changed-rows.ts";
@@ -74,8 +74,8 @@ function recorded(database: DatabaseSync, statements: readonly string[]): readon
 const sql = (text: string): Operation => ({ type: "sql", sql: text, parameters: [] });
 
 describe("the changes that a worker receives", () => {
-  it("are enough to know all rows, whenever it receives them, and however few rows are named", () => {
-    fc.assert(
+  it("are enough to know all rows, whenever it receives them, and however few rows are named", async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), fc.integer({ min: 1, max: 6 }), (steps, keys) => {
         const database = new DatabaseSync(":memory:");
         for (const table of TABLES) database.exec(`create table ${table} (k integer primary key, v)`);

@@ -2,7 +2,7 @@
  * Hosts balance independently, with slightly old information. The result must be even, take few unneeded moves, and be
  * stable.
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { Dice } from "../../../simulation/dice.ts";
 import { BalancingHosts } from "./balancing-hosts.ts";
@@ -41,7 +41,7 @@ function expectStill(hosts: BalancingHosts): void {
   expect([hosts.moves, hosts.backs]).toEqual([moves, backs]);
 }
 
-test("hosts with any distribution of pools even it out with the fewest moves, one at a time, and then rest", () => {
+test("hosts with any distribution of pools even it out with the fewest moves, one at a time, and then rest", async () => {
   const property = fc.property(loads, seed, (all, seed) => {
     const hosts = new BalancingHosts({ dice: new Dice(seed), loads: all });
     hosts.pass(ENOUGH_MS);
@@ -50,10 +50,10 @@ test("hosts with any distribution of pools even it out with the fewest moves, on
     expect(hosts.mostMoving).toBeLessThanOrEqual(1);
     expectStill(hosts);
   });
-  fc.assert(property, { seed: SEED, numRuns: RUNS });
+  await fc.assert(property, { seed: SEED, numRuns: RUNS });
 });
 
-test("hosts even out their pools though a third of the moves is refused", () => {
+test("hosts even out their pools though a third of the moves is refused", async () => {
   const property = fc.property(loads, seed, (all, seed) => {
     const hosts = new BalancingHosts({ dice: new Dice(seed), loads: all, refusal: 1 / 3 });
     hosts.pass(2 * ENOUGH_MS);
@@ -62,12 +62,12 @@ test("hosts even out their pools though a third of the moves is refused", () => 
     expect(hosts.moves - movesNeeded(all)).toBeLessThanOrEqual(SPARE_MOVES.refused);
     expectStill(hosts);
   });
-  fc.assert(property, { seed: SEED, numRuns: RUNS });
+  await fc.assert(property, { seed: SEED, numRuns: RUNS });
 });
 
 const happening = fc.record({ host: fc.nat(5), starts: fc.boolean(), passMs: fc.nat(90_000) });
 
-test("hosts even out their pools after some of them died and came back", () => {
+test("hosts even out their pools after some of them died and came back", async () => {
   const property = fc.property(loads, seed, fc.array(happening, { maxLength: 12 }), (all, seed, happenings) => {
     const hosts = new BalancingHosts({ dice: new Dice(seed), loads: all });
     for (const { host, starts, passMs } of happenings) {
@@ -83,10 +83,10 @@ test("hosts even out their pools after some of them died and came back", () => {
     expect(hosts.moves - before - needed).toBeLessThanOrEqual(SPARE_MOVES.died);
     expectStill(hosts);
   });
-  fc.assert(property, { seed: SEED, numRuns: RUNS });
+  await fc.assert(property, { seed: SEED, numRuns: RUNS });
 });
 
-test("hosts with balancing and failback serve ordered pools by their order, even out the others, and then rest", () => {
+test("hosts with balancing and failback serve ordered pools by their order, even out the others, and then rest", async () => {
   const order = fc.subarray([0, 1, 2, 3, 4, 5]).chain((hosts) => fc.shuffledSubarray(hosts));
   const property = fc.property(
     loads,
@@ -107,5 +107,5 @@ test("hosts with balancing and failback serve ordered pools by their order, even
       expectStill(hosts);
     },
   );
-  fc.assert(property, { seed: SEED, numRuns: RUNS });
+  await fc.assert(property, { seed: SEED, numRuns: RUNS });
 });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   beginPolicy,
@@ -90,7 +90,7 @@ test("a failed checkpoint counts its bytes again, and is tried again after a pau
   expect(due(failed, 5000)).toBe("stuck");
 });
 
-test("the checkpoint policy never forgets a byte of the journal, and starts no checkpoint while one runs", () => {
+test("the checkpoint policy never forgets a byte of the journal, and starts no checkpoint while one runs", async () => {
   const event = fc.oneof(
     fc.record({ type: fc.constant("committed" as const), bytes: fc.nat(2000) }),
     fc.constant({ type: "requested", reason: "asked", urgency: "soon" } as const),
@@ -98,7 +98,7 @@ test("the checkpoint policy never forgets a byte of the journal, and starts no c
     fc.record({ type: fc.constant("published" as const), imageBytes: fc.nat(5000) }),
     fc.constant({ type: "failed" } as const),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(10_000), event)), (events) => {
       let state = beginPolicy(100, NONE, LIMITS, 0);
       let nowMs = 0;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { attest, findDivergentSlot, type StateHashClaim } from "../../../../host/core/policy/attestation.ts";
 import {
@@ -126,8 +126,8 @@ const anyFacts: fc.Arbitrary<RetentionFacts> = fc.record({
   divergentSlot: fc.option(fc.integer({ min: 1, max: 40 }).map(slot), { freq: 5 }),
 });
 
-test("the retention plan always keeps two good checkpoints and all that follows them, one of them old enough", () => {
-  fc.assert(
+test("the retention plan always keeps two good checkpoints and all that follows them, one of them old enough", async () => {
+  await fc.assert(
     fc.property(anyFacts, (facts) => {
       const result = planRetention(facts);
       if (result.type === "keep") return;
@@ -156,10 +156,10 @@ test("the retention plan always keeps two good checkpoints and all that follows 
 describe("the deletion of a journal record", () => {
   const record = (kind: string, at: number): JournalRecord => ({ kind, header: { slot: slot(at) } }) as JournalRecord;
 
-  test("never concerns a fence, a format, a record from the horizon on, or a record of the chain", () => {
+  test("never concerns a fence, a format, a record from the horizon on, or a record of the chain", async () => {
     const kinds = fc.constantFrom("batch", "fence", "release", "format");
     const slots = fc.integer({ min: 1, max: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(kinds, slots, slots, fc.array(slots), (kind, at, horizon, chain) => {
         const onChain = new Set<Slot>(chain.map(slot));
         if (!mayDelete(record(kind, at), slot(horizon), onChain)) return;

@@ -1,5 +1,5 @@
 /** How long a watched vault has been unchanged, from a standby's observations. */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { RecordId } from "../../../../shared/ids.ts";
 import {
@@ -189,8 +189,8 @@ const step = fc.record({
   ),
 });
 
-test("the vault never counts as standing still before the bound has passed since a change, a gap or an unobserved period", () => {
-  fc.assert(
+test("the vault never counts as standing still before the bound has passed since a change, a gap or an unobserved period", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       let [now, state] = [0, NO_ACTIVITY];
       /** Time since which each value was the same; the core must not report more. */

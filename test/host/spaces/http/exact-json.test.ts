@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { MAX_DEPTH, parseExact } from "../../../../host/spaces/http/exact-json.ts";
 import { mergePatch } from "../../../../host/spaces/tables/document-table.ts";
@@ -13,8 +13,8 @@ describe("exact JSON", () => {
     expect(roundTrip('"12345678901234567890 1e5"')).toBe('"12345678901234567890 1e5"');
   });
 
-  it("equals JSON.parse for everything else", () => {
-    fc.assert(fc.property(fc.jsonValue(), (value) => roundTrip(JSON.stringify(value)) === JSON.stringify(value)));
+  it("equals JSON.parse for everything else", async () => {
+    await fc.assert(fc.property(fc.jsonValue(), (value) => roundTrip(JSON.stringify(value)) === JSON.stringify(value)));
   });
 
   it("refuses too deeply nested text before it is parsed, and ignores brackets in strings", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { NodeId } from "../../../../shared/ids.ts";
 import { evenMove, type Member } from "../../../../proxy/core/addresses/choose-holders.ts";
@@ -517,9 +517,9 @@ function happen(world: HolderWorld, { what, id: at }: Fault): void {
 }
 
 describe("after any faults, on a network that loses beats", () => {
-  it("each address has one holder, all proxies agree on it, and it stays", () => {
+  it("each address has one holder, all proxies agree on it, and it stays", async () => {
     const history = fc.array(fc.record({ fault, thenMs: fc.nat(3000) }), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(history, fc.integer({ min: 1, max: 4 }), fc.nat(), (faults, addresses, seed) => {
         const world = new HolderWorld(3, addresses, seed);
         world.loss = 5;

@@ -1,9 +1,9 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { areEqual } from "../../../../proxy/core/gossip/are-equal.ts";
 
-test("two values are equal if their contents are equal in JSON", () => {
-  fc.assert(
+test("two values are equal if their contents are equal in JSON", async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 3 }), fc.jsonValue({ maxDepth: 3 }), (one, other) => {
       const copy: unknown = JSON.parse(JSON.stringify(one));
       expect(areEqual(copy, JSON.parse(JSON.stringify(copy)))).toBe(true);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { parseNodeId, type NodeId } from "../../../../shared/ids.ts";
 import { peerStateOf } from "../../../../proxy/core/gossip/gossip.ts";
@@ -70,10 +70,10 @@ describe("the observations of a proxy", () => {
     expect([...world.state(P1).known.keys()]).toEqual([P1, P2, P3]);
   });
 
-  it("lead to the same result in any order, repeated or with losses (I12)", () => {
+  it("lead to the same result in any order, repeated or with losses (I12)", async () => {
     const told = fc.array(fc.oneof(...ORIGINS.slice(1).map(accounts)), { maxLength: 12 });
-    fc.assert(
-      fc.property(told, fc.infiniteStream(fc.nat()), (observations, numbers) => {
+    await fc.assert(
+      fc.property(told, fc.iterator(fc.nat(), { minLength: Infinity }), (observations, numbers) => {
         const [straight, mixed] = [new GossipWorld(ORIGINS, rules), new GossipWorld(ORIGINS, rules)];
         const hear = (world: GossipWorld, observation: (typeof observations)[number]): void => {
           const before = world.state(P1).known.get(observation.origin as NodeId);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { compareVersions, isFresher, mergeObservations } from "../../../../proxy/core/gossip/observation.ts";
 import { account, accounts, ORIGINS } from "../accounts.ts";
@@ -7,24 +7,24 @@ const [ORIGIN] = ORIGINS as [(typeof ORIGINS)[number]];
 const any = accounts(ORIGIN);
 
 describe("merging two observations of one proxy (I12)", () => {
-  it("is commutative, so that two proxies come to the same result", () => {
-    fc.assert(
+  it("is commutative, so that two proxies come to the same result", async () => {
+    await fc.assert(
       fc.property(any, any, (a, b) => {
         expect(mergeObservations(a, b)).toEqual(mergeObservations(b, a));
       }),
     );
   });
 
-  it("is associative, so that the way of an observation does not matter", () => {
-    fc.assert(
+  it("is associative, so that the way of an observation does not matter", async () => {
+    await fc.assert(
       fc.property(any, any, any, (a, b, c) => {
         expect(mergeObservations(mergeObservations(a, b), c)).toEqual(mergeObservations(a, mergeObservations(b, c)));
       }),
     );
   });
 
-  it("is idempotent, so that a repeated observation changes nothing", () => {
-    fc.assert(
+  it("is idempotent, so that a repeated observation changes nothing", async () => {
+    await fc.assert(
       fc.property(any, any, (a, b) => {
         const merged = mergeObservations(a, b);
         expect(mergeObservations(a, a)).toEqual(a);
@@ -34,8 +34,8 @@ describe("merging two observations of one proxy (I12)", () => {
     );
   });
 
-  it("never returns to an earlier version or beat", () => {
-    fc.assert(
+  it("never returns to an earlier version or beat", async () => {
+    await fc.assert(
       fc.property(any, any, (a, b) => {
         const merged = mergeObservations(a, b);
         expect(compareVersions(merged, a)).toBeGreaterThanOrEqual(0);
@@ -44,8 +44,8 @@ describe("merging two observations of one proxy (I12)", () => {
     );
   });
 
-  it("takes the whole content of one version, and never mixes two", () => {
-    fc.assert(
+  it("takes the whole content of one version, and never mixes two", async () => {
+    await fc.assert(
       fc.property(any, any, (a, b) => {
         const { content } = mergeObservations(a, b);
         expect([a.content, b.content]).toContainEqual(content);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { NO_CLAIMS, type ForwardingClaims } from "../../../../proxy/http1/forwarding-claims.ts";
 import { findOrigin, plainAddress } from "../../../../proxy/relay/client/client-origin.ts";
@@ -73,10 +73,10 @@ describe("the origin of a request behind trusted proxies", () => {
     expect(originOf(claims)).toEqual({ addresses, proto, host });
   });
 
-  it("always has an address that a trusted proxy has seen, whatever the client invents", () => {
+  it("always has an address that a trusted proxy has seen, whatever the client invents", async () => {
     const text = fc.oneof(fc.string({ maxLength: 60 }), fc.constantFrom("for=", "10.0.0.1", '"', ",", ";", "unknown"));
     const invented = fc.array(text, { maxLength: 8 }).map((parts) => parts.join(""));
-    fc.assert(
+    await fc.assert(
       fc.property(invented, (before) => {
         expect(originOf({ addresses: `${before}, 1.2.3.4` }).addresses).toEqual(["1.2.3.4", BALANCER]);
         expect(originOf({ forwarded: before }).addresses.at(-1)).toBe(BALANCER);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { readProxyHeader } from "../../../../proxy/relay/client/proxy-header.ts";
 import { version2 } from "./proxy-headers.ts";
@@ -49,9 +49,9 @@ it.each([
   expect(readProxyHeader(Buffer.from(text, "latin1"))).toEqual({ type: "none" });
 });
 
-it("the reader of PROXY headers throws no exception for any bytes", () => {
+it("the reader of PROXY headers throws no exception for any bytes", async () => {
   const prefix = fc.constantFrom("", "PROXY ", "PROXY TCP4 ", version2(0x21, 0x11, V4).toString("latin1").slice(0, 14));
-  fc.assert(
+  await fc.assert(
     fc.property(prefix, fc.uint8Array({ maxLength: 300 }), (start, rest) => {
       expect(readProxyHeader(Buffer.concat([Buffer.from(start, "latin1"), rest])).type).toMatch(/./);
     }),

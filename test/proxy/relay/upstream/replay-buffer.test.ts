@@ -1,6 +1,6 @@
 /** A body on its way through memory and a real temporary file, with hosts and clients of any speed. */
 import { setImmediate as nextTurn } from "node:timers/promises";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { systemRandom } from "../../../../shared/random.ts";
 import { until } from "../../../until.ts";
@@ -84,7 +84,7 @@ async function play(body: ReplayBuffer, source: Source, host: Host, chunks: stri
 describe("a body that is too large for the memory", () => {
   it("reaches each host whole and in order, however slow hosts and disk are", async () => {
     const chunk = fc.string({ minLength: 1, maxLength: 40 });
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(chunk, { minLength: 1, maxLength: 30 }),
       fc.nat(100),
       fc.integer({ min: 1, max: 5 }),

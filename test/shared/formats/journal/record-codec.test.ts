@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { crc32 } from "node:zlib";
 import { decodeRecord, encodeRecord, MAX_RECORD_BYTES } from "../../../../shared/formats/journal/record-codec.ts";
@@ -24,7 +24,7 @@ function samples(): Buffer[] {
 }
 
 describe("the bytes of a record", () => {
-  test("are read back as the same record", () => {
+  test("are read back as the same record", async () => {
     const value = fc.oneof(
       fc.constant(null),
       fc.double({ noNaN: true }),
@@ -47,7 +47,7 @@ describe("the bytes of a record", () => {
         endPart: firstPart + more,
       })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 6 }), fc.boolean(), (operations, marked) => {
         const chain = new Chain();
         chain.fence();
@@ -107,8 +107,8 @@ describe("the bytes of a record", () => {
     expect(decodeRecord(bytes)).toMatchObject({ type: "invalid", reason: expect.stringContaining("4294967295") });
   });
 
-  test("cause no exception with any contents under a valid checksum", () => {
-    fc.assert(
+  test("cause no exception with any contents under a valid checksum", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 0, maxLength: 200 }), fc.integer({ min: 0, max: 6 }), (payload, kind) => {
         const bytes = Buffer.concat([samples()[0]!.subarray(0, 192), payload, Buffer.alloc(4)]);
         bytes.writeUInt8(kind, 6);
