@@ -6,8 +6,9 @@ import { LONG_TESTS, SLOW_TESTS } from "./test/long/long-tests.ts";
 const bundledThreads: Plugin = {
   name: "bundled-threads",
   enforce: "pre",
+  // Vite resolves each module once more by its absolute path, also the original that the replacement imports.
   resolveId: (source, importer) =>
-    source.endsWith("/thread-url.ts") && importer?.startsWith(join(import.meta.dirname, "test")) === false
+    /^\..*\/thread-url\.ts$/.test(source) && importer?.startsWith(join(import.meta.dirname, "test")) === false
       ? join(import.meta.dirname, "test", "bundled-thread-url.ts")
       : null,
 };
