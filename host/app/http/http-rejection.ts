@@ -5,12 +5,12 @@ import { makeProblem, PROBLEM_TYPE, type Problem } from "../../../shared/wire/pr
 export const TOO_SLOW = "ERR_HTTP_REQUEST_TIMEOUT";
 export const TOO_LARGE = "HPE_HEADER_OVERFLOW";
 /** An uncaught error that the host has survived has stopped the parser of this connection for good. */
-const PARSER_STOPPED = "HPE_JS_EXCEPTION";
+const PARSER_STOPPED = /^HPE_(?:JS_EXCEPTION$|CB_)/;
 
 /** Sends the answer for `error`, a code of Node.js, and closes the connection. */
 export function rejectClient({ code }: { readonly code?: string }, socket: Duplex): void {
   // The request may be valid, and of another client. Without an answer a proxy sends it again.
-  if (!socket.writable || socket.destroyed || code === PARSER_STOPPED) return void socket.destroy();
+  if (!socket.writable || socket.destroyed || PARSER_STOPPED.test(code ?? "")) return void socket.destroy();
   socket.end(closingResponse(clientProblem(code), ""));
 }
 
