@@ -50,6 +50,8 @@ interface ProbeBody extends Partial<PoolSummary> {
   readonly keys: readonly string[];
   /** The host's write probe of the vault. */
   readonly vault: Pick<HostReport["probe"], "ok" | "ageMs" | "reason">;
+  /** Pools that the host has not opened yet. Absent: there is none. */
+  readonly opening?: readonly string[];
   /** The requested pools. If there is exactly one, its fields are also in the body itself. */
   readonly pools: readonly PoolSummary[];
 }
@@ -86,6 +88,7 @@ export function probe(report: HostReport, { name, query, hangMs, takesPart }: Pr
     certificates,
     keys,
     vault: { ok, ageMs, reason: failure },
+    ...(report.opening && { opening: report.opening }),
   };
   const summaries = pools.map(summary);
   const single = summaries.length === 1 ? summaries[0] : {};

@@ -175,7 +175,7 @@ export const View = Type.Object({
   members: Type.Optional(Type.Array(Type.Unsafe<MemberState>(Type.Object({})))),
 });
 /** What a host answers to anybody, for when no proxy answers. */
-const { host, version, quarantined, duplicate, keys, probe } = HostReport.properties;
+const { host, version, quarantined, duplicate, keys, probe, opening } = HostReport.properties;
 const { pool, serving, slot, lagMs, alarm, ...ofPool } = PoolReport.properties;
 const { unfit, untried, stranded, writesRefused, jobs, program, workerProblem } = ofPool;
 const known = { pool, serving, slot, lagMs, alarm, untried, stranded, writesRefused, jobs, program };
@@ -189,6 +189,7 @@ export const ProbeBody = Type.Object({
   mainTickAgeMs: Type.Optional(Type.Number()),
   /** The host's write probe of the vault. Absent from older hosts. */
   vault: Type.Optional(Type.Omit(probe, ["latencyMs"])),
+  opening,
   pools: Type.Array(
     Type.Object({
       ...known,

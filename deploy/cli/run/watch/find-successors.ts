@@ -67,7 +67,7 @@ export async function findSuccessors(
     const answers = await Promise.all(
       hosts.map(({ control: address }) => askJson({ ...question, address }, ProbeBody)),
     );
-    isComplete = answers.every(({ body }) => body !== null);
+    isComplete = answers.every(({ body }) => namesAllPools(body));
     return answers.flatMap(({ body }, at) => {
       const pools = body?.pools.filter(({ serving }) => serving || among.includes(hosts[at]?.id ?? "")) ?? [];
       return pools.map((pool) => ({ ...pool, isCurrent: body?.vault?.ok === true && pool.lagMs <= maxLagMs }));
@@ -77,6 +77,10 @@ export async function findSuccessors(
   const reports = await ask();
   return successorsIn(before, reports, isComplete);
 }
+
+/** A host that starts answers before it has opened its pools, and is no proof that a pool has only its primary. */
+export const namesAllPools = (body: Pick<ProbeBody, "opening"> | null): boolean =>
+  body !== null && body.opening === undefined;
 
 /**
  * From the reports of all hosts about their pools. Standbys must have what the primary had `before`: while clients write,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { successorsIn, type Successors } from "../../../../deploy/cli/run/watch/find-successors.ts";
+import { namesAllPools, successorsIn, type Successors } from "../../../../deploy/cli/run/watch/find-successors.ts";
 
 const primary = { pool: "main", role: "primary", serving: true, slot: 7, lagMs: 0, unfit: null, isCurrent: true };
 const standby = { ...primary, role: "standby", serving: false };
@@ -30,4 +30,9 @@ test.each(cases)("a serving host stops only for a successor: %s", (_, reports, e
 
 test("a serving host does not stop while the others start and do not answer yet", () => {
   expect(successorsIn([primary], [primary], false)).toBe("later");
+});
+
+test("a serving host does not stop while another one answers, and has not opened its pools yet", () => {
+  expect(successorsIn([primary], [primary], namesAllPools({ opening: ["main"] }))).toBe("later");
+  expect(successorsIn([primary], [primary], namesAllPools({}))).toBe("ready");
 });
