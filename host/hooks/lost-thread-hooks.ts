@@ -68,8 +68,10 @@ export class LostThreadHooks {
   #fence(pool: PoolId, { epoch }: Term, cause: string): void {
     const { self, log } = this.#options;
     this.#terms.delete(pool);
-    const calls = this.#calls.get(pool) ?? new HookCalls(pool, { ...this.#options, log: log.child({ pool }) });
-    this.#calls.set(pool, calls);
+    const calls = this.#calls.getOrInsertComputed(
+      pool,
+      () => new HookCalls(pool, { ...this.#options, log: log.child({ pool }) }),
+    );
     calls.queue(calls.event({ event: "fenced", host: self, epoch, previous: self, successor: null, cause, by: "" }));
   }
 }

@@ -22,9 +22,7 @@ const known = new Map<string, LoadedCode>();
 /** Covers the files and what they import, but no packages, and no paths. Call it right after the import. */
 export function loadedCode(entries: readonly string[]): LoadedCode {
   const key = entries.join("\0");
-  const code = known.get(key) ?? new LoadedCode(entries);
-  known.set(key, code);
-  return code;
+  return known.getOrInsertComputed(key, () => new LoadedCode(entries));
 }
 
 export class LoadedCode {

@@ -103,8 +103,7 @@ export function exchange(options: ExchangeRequest): Promise<HttpExchangeResult> 
 
 /** Returns whether there is room for another late answer. */
 function awaitLate(request: ClientRequest, { agent, address: { host, port } }: ExchangeRequest): boolean {
-  const counts = awaited.get(agent) ?? new Map<string, number>();
-  awaited.set(agent, counts);
+  const counts = awaited.getOrInsertComputed(agent, () => new Map());
   const place = `${host} ${port}`;
   const count = counts.get(place) ?? 0;
   if (count >= MAX_LATE) return false;

@@ -4,10 +4,8 @@ export const COLUMN_NAME = /^\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]
 
 export const isColumn = (part: string, name: string): boolean =>
   [name, `"${name}"`, `\`${name}\``, `[${name}]`].some((form) =>
-    new RegExp(`^\\s*${escape(form)}(?![\\w"\`\\]])`, "i").test(part),
+    new RegExp(`^\\s*${RegExp.escape(form)}(?![\\w"\`\\]])`, "i").test(part),
   );
-
-const escape = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, "\\$&");
 
 /** Splits at the commas between columns, not at those in parentheses, literals and quoted names. */
 export function partsOf(text: string): readonly string[] {
