@@ -4,9 +4,15 @@
  * report the version that is needed. Runs dist/, which starts three times as fast, or in a checkout the source if that is newer or was
  * asked for by its condition.
  */
-var NEEDED = 26;
+var NEEDED = "26.15";
 var SOURCES = ["deploy", "host", "proxy", "shared"];
 var found = process.version.slice(1);
+
+function isOlder(one, other) {
+  var a = one.split(".").map(Number);
+  var b = other.split(".").map(Number);
+  return a[0] < b[0] || (a[0] === b[0] && a[1] < b[1]);
+}
 
 /**
  * Returns a folder in one that belongs to this user. Another user who can write there decides what this program runs: `sudo` may keep the
@@ -71,7 +77,7 @@ function programIn(modules) {
   return isNewer ? "./main.ts" : "../../dist/deploy/cli/main.js";
 }
 
-if (parseInt(found, 10) < NEEDED) {
+if (isOlder(found, NEEDED)) {
   console.error(
     "hotspare: Node.js " +
       found +

@@ -16,8 +16,8 @@ import { COMMANDS } from "./command-table.ts";
 import { Questions } from "./terminal/prompts.ts";
 import { reportFailure, runCommandLine } from "./run-command-line.ts";
 
-/** As `engines` in package.json. */
-const NEEDED_NODE = "26";
+/** As `engines` in package.json. The tests of the store fail on 26.0. */
+const NEEDED_NODE = "26.15";
 /** Commands that run a node: it serves on without a reader of its log. */
 const NODE_COMMANDS: ReadonlySet<string | undefined> = new Set(["host", "proxy"]);
 /** Input code for failed input or output, by sysexits. */

@@ -39,7 +39,7 @@ describe("the Dockerfile", () => {
       engines: { node: string };
     };
     expect(files).toContain("deploy/cli/launcher.js");
-    expect(engines.node).toBe(">=26");
+    expect(engines.node).toBe(">=26.15");
     expect(dockerfile.match(/^FROM node:26-slim(?: AS build)?$/gm)).toHaveLength(2);
     expect(dockerfile).toContain(`ENTRYPOINT ["/usr/bin/tini", "--", "node", "${INSTALLED}"]`);
     expect(dockerfile).toMatch(/^USER 10001:10001$/m);

@@ -28,9 +28,9 @@ const runIn = (env: NodeJS.ProcessEnv, ...args: readonly string[]) =>
   spawnSync(process.execPath, args, { encoding: "utf8", cwd: folder, env: { ...process.env, ...env } });
 
 describe("the launcher", () => {
-  it("ends with 78 on the line of Node before the needed one", () => {
+  it("ends with 78 on a Node of the right line that lacks what the store needs", () => {
     const old = join(folder, "older.cjs");
-    writeFileSync(old, 'Object.defineProperty(process, "version", { value: "v25.9.0" });');
+    writeFileSync(old, 'Object.defineProperty(process, "version", { value: "v26.9.0" });');
     expect(run("--require", old, launcher, "version")).toMatchObject({ status: 78, stdout: "" });
   });
 
@@ -41,7 +41,7 @@ describe("the launcher", () => {
     expect([status, stdout, stderr]).toEqual([
       78,
       "",
-      "hotspare: Node.js 18.20.4 is too old. Install 26 or newer, for a project with `npm install node@26` in its folder (HS_NODE_VERSION)\n",
+      "hotspare: Node.js 18.20.4 is too old. Install 26.15 or newer, for a project with `npm install node@26` in its folder (HS_NODE_VERSION)\n",
     ]);
   });
 
@@ -73,7 +73,7 @@ describe("the launcher", () => {
     const { engines } = JSON.parse(readFileSync(new URL("../../package.json", import.meta.url), "utf8")) as {
       engines: { node: string };
     };
-    const [, needed] = /NEEDED = (\d+);/.exec(readFileSync(launcher, "utf8")) ?? [];
+    const [, needed] = /NEEDED = "([\d.]+)"/.exec(readFileSync(launcher, "utf8")) ?? [];
     expect(engines.node).toBe(`>=${needed}`);
   });
 

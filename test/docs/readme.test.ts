@@ -56,8 +56,8 @@ describe("README.md", () => {
   });
 
   it("names the Node.js that is needed", () => {
-    expect(engines.node).toBe(">=26");
-    expect(readme).toContain("Node.js 26 or newer");
+    expect(engines.node).toBe(">=26.15");
+    expect(readme).toContain("Node.js 26.15 or newer");
   });
 
   it("names no npm script that does not exist", () => {
