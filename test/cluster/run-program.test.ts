@@ -118,7 +118,8 @@ test("no request fails if the server dies under a wrapper that stays, as nodemon
 test("a client that breaks off while the server starts, and sends the request again, gets its answer", async () => {
   const host = nodes.hosts.get(await nodes.served());
   const url = `http://127.0.0.1:${host?.listen}/notes`;
-  const headers = { [POOL_HEADER]: "main", "idempotency-key": "again" };
+  // With another content type it would be another request, and only `fetch` adds one.
+  const headers = { [POOL_HEADER]: "main", "idempotency-key": "again", "content-type": "text/plain" };
   expect(await notes()).toEqual([]);
   const killed = readFileSync(join(nodes.folder, PID_FILE), "utf8");
   process.kill(Number(killed), "SIGKILL");
