@@ -10,9 +10,9 @@ export function npmInstall(dependencies: Versions, overrides: Versions = {}): st
   return `echo '${manifest}' > package.json && npm install --no-audit --no-fund`;
 }
 
-/** Tells npm where the headers of this Node.js are, so that it does not download them. */
-export function nodeHeaders(): Readonly<Record<string, string>> {
-  const folder = dirname(dirname(realpathSync(process.execPath)));
+/** Tells npm where the headers of a Node.js are, so that it does not download them. */
+export function nodeHeaders(program = process.execPath): Readonly<Record<string, string>> {
+  const folder = dirname(dirname(realpathSync(program)));
   const places = [folder, ...globSync(join(folder, "node_modules", "node-*"))];
   const found = places.find((place) => existsSync(join(place, "include", "node", "node.h")));
   return found === undefined ? {} : { npm_config_nodedir: found };

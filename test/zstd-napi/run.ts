@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
+import { nodeHeaders } from "../programs/npm-install.ts";
 import { root } from "../source-code.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "hotspare-zstd-"));
@@ -22,6 +23,8 @@ try {
 
 function run([command = "", ...args]: readonly string[], cwd: string): number {
   const env = {
+    // The Node.js of this project comes without headers. For Node-API those of the one that runs npm do as well.
+    ...nodeHeaders(process.env["npm_node_execpath"]),
     ...process.env,
     // Otherwise it first looks for a compiled package, on a host that may not answer.
     npm_config_build_from_source: "true",
