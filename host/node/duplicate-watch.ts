@@ -17,6 +17,8 @@ export interface DuplicateWatchOptions {
   readonly bootId: BootId;
   /** Where this host runs, for people. */
   readonly place: string;
+  /** Resolves when this host has first tried to write its status file. */
+  readonly begun: Promise<void>;
   /** Time between two looks; default: 3 s. */
   readonly gapMs?: number;
   readonly clock: Clock;
@@ -31,7 +33,8 @@ const GONE_MS = 60_000;
 
 export class DuplicateWatch {
   readonly #options: DuplicateWatchOptions;
-  readonly #task: RepeatingTask;
+  #task: RepeatingTask | null = null;
+  #isStopped = false;
   /** When another process was last noticed; `null`: there is none. */
   #noticedMs: number | null = null;
   /** Whether this process has written the status file. Until then it may be that of an earlier one. */
@@ -41,13 +44,22 @@ export class DuplicateWatch {
 
   constructor(options: DuplicateWatchOptions) {
     this.#options = options;
-    // The files are only informative, and the next look may succeed.
-    const work = (): Promise<void> => this.#look().catch(() => undefined);
-    this.#task = new RepeatingTask({ clock: options.clock, gapMs: options.gapMs ?? GAP_MS, work });
+    void this.#watch();
   }
 
   stop(): void {
-    this.#task.stop();
+    this.#isStopped = true;
+    this.#task?.stop();
+  }
+
+  /** The first look takes all that it finds for the past. So it comes at once, before a copy of this host can start. */
+  async #watch(): Promise<void> {
+    const { begun, clock, gapMs = GAP_MS } = this.#options;
+    // The files are only informative, and the next look may succeed.
+    const work = (): Promise<void> => this.#look().catch(() => undefined);
+    await begun;
+    if (!this.#isStopped) await work();
+    if (!this.#isStopped) this.#task = new RepeatingTask({ clock, gapMs, work });
   }
 
   async #look(): Promise<void> {

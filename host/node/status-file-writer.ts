@@ -49,6 +49,8 @@ const LOOK_MS = 250;
 const ASKED_BY_PRIMARY_MS = 5000;
 
 export class StatusFileWriter {
+  /** Resolves when the first write has ended, or has failed. */
+  readonly begun: Promise<void>;
   readonly #options: StatusFileWriterOptions;
   readonly #askedMs = new Map<NodeId, number>();
   #timer: Cancel | null = null;
@@ -58,7 +60,7 @@ export class StatusFileWriter {
 
   constructor(options: StatusFileWriterOptions) {
     this.#options = options;
-    void this.#write();
+    this.begun = this.#write();
   }
 
   stop(): void {

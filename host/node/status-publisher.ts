@@ -89,7 +89,9 @@ export class HostStatusPublisher {
     const onChange = (duplicate: string | null): void => control.duplicate(duplicate);
     const gap = rest === null ? {} : { gapMs: rest.lookMs };
     const watch = { vault, host: self, bootId, clock, log: options.log, onChange, ...gap };
-    this.#duplicateWatch = removed || place === undefined ? null : new DuplicateWatch({ ...watch, place });
+    const begun = this.#statusFileWriter?.begun;
+    this.#duplicateWatch =
+      begun === undefined || place === undefined ? null : new DuplicateWatch({ ...watch, place, begun });
   }
 
   /**

@@ -19,10 +19,11 @@ it("a host ignores an earlier refused start of itself, and reports a later start
   const refused = (place: string): Promise<void> =>
     writeRefusedHost(vault, host, { bootId: parseBootId("1".repeat(32)), place });
   await refused("here, some minutes ago");
-  const named = { host, bootId: parseBootId("2".repeat(32)), place: "here" };
+  const named = { host, bootId: parseBootId("2".repeat(32)), place: "here", begun: Promise.resolve() };
   const onChange = (duplicate: string | null): void => void told.push(duplicate);
   const watch = new DuplicateWatch({ ...named, vault, clock, log: silentLog, onChange });
-  await clock.pass(10_000);
+  // A copy may start before the first pause between two looks is over.
+  await clock.pass(100);
   expect([told, files.size]).toEqual([[], 0]);
   await refused("there");
   await clock.pass(10_000);
