@@ -4,11 +4,12 @@
  */
 import { HotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { fenceRef } from "../../../shared/formats/journal/head.ts";
 import type { RecordHeader } from "../../../shared/formats/journal/record.ts";
 import { slot, type Slot } from "../../../shared/position.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
 import { stuckAtOf } from "../../../shared/wire/stranded.ts";
-import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
+import type { FenceMessage, HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { endOfRange } from "../../../host/core/replica/journal-listing.ts";
 import { JournalReader } from "../../../host/vault/journal-reader.ts";
 import { findServing, poolEntryIn, type ClusterSnapshot } from "./cluster-client.ts";
@@ -63,11 +64,16 @@ function cleared(report: HostReport, pool: PoolId, from: Slot): HostReport {
 }
 
 /**
- * Reads the journal from that record to its end.
+ * Reads the journal from that record to its end. `fence`: the newest one in that part, of a host that tried to take over
+ * before it knew that it was stuck. Hosts read no further than that record, so they may not report it.
  * @throws {HotspareError} HS_RECORD_MISSING, HS_RECORD_INVALID if such a record must be restored from a backup;
  * HS_VAULT_IO.
  */
-export async function readLoss(vault: Vault, pool: PoolId, from: Slot): Promise<AcceptedLoss> {
+export async function readLoss(
+  vault: Vault,
+  pool: PoolId,
+  from: Slot,
+): Promise<{ readonly loss: AcceptedLoss; readonly fence: FenceMessage | null }> {
   const reader = new JournalReader(vault, pool);
   const listing = await reader.list(from);
   const beyond = listing.checkpoints.find((at) => at >= from);
@@ -76,6 +82,7 @@ export async function readLoss(vault: Vault, pool: PoolId, from: Slot): Promise<
       `there is a checkpoint at slot ${beyond}, from which hosts can restore. If they cannot, run hotspare vault verify to see why`,
     );
   const headers: RecordHeader[] = [];
+  let fence: FenceMessage | null = null;
   let at = from;
   while (listing.slots.some((listed) => listed >= at)) {
     if (!listing.slots.includes(at))
@@ -87,12 +94,15 @@ export async function readLoss(vault: Vault, pool: PoolId, from: Slot): Promise<
       throw new HotspareError("HS_POOL_STUCK", { pool, slot: last === undefined ? at : last + 1, reason });
     }
     headers.push(...records.map(({ record }) => record.header));
+    const newest = records.findLast(({ record }) => record.kind === "fence");
+    if (newest !== undefined) fence = fenceRef(newest.record, newest.hash);
     at = slot(last + 1);
   }
   const [first] = headers;
   if (first === undefined) throw refused(`the journal of pool ${pool} has no slot ${from}`);
   const commits = headers.reduce((sum, header) => sum + header.commits, 0);
-  return { from, to: slot(at - 1), commits, firstLsn: first.firstLsn, lastLsn: first.firstLsn + commits - 1 };
+  const loss = { from, to: slot(at - 1), commits, firstLsn: first.firstLsn, lastLsn: first.firstLsn + commits - 1 };
+  return { loss, fence };
 }
 
 export function lossText({ from, to, commits, firstLsn, lastLsn }: AcceptedLoss): string {

@@ -102,8 +102,9 @@ async function planFor(order: Order<FailoverOptions>): Promise<Planned> {
     const better = `${living} may only be busy, as with a long schema entry. If other machines reach it and this one does not, repair the network of this one instead: a takeover would stop their clients.`;
     return { takeover, effects: [better, ...consequences({ ...takeover, unheard })] };
   }
-  const takeover = planTakeover(config, pool, to, withoutAlarm(snapshot, pool, from));
-  const loss = await withVault(config, context, ({ vault }) => readLoss(vault, pool, from));
+  const planned = planTakeover(config, pool, to, withoutAlarm(snapshot, pool, from));
+  const { loss, fence } = await withVault(config, context, ({ vault }) => readLoss(vault, pool, from));
+  const takeover = { ...planned, fence: fence ?? planned.fence };
   return { takeover, effects: lossConsequences(loss, { pool, target: takeover.target, snapshot }), loss };
 }
 

@@ -131,7 +131,7 @@ function after(head: Head | null, { record, hash }: EncodedRecord): Head {
   };
 }
 
-function fenceRef({ header }: JournalRecord, hash: Sha256): FenceRef {
+export function fenceRef({ header }: JournalRecord, hash: Sha256): FenceRef {
   const { slot: at, id, owner, bootId } = header;
   return { slot: at, id, hash, epoch: epoch(header.epoch), owner, bootId };
 }

@@ -59,6 +59,15 @@ test("failover --accept-loss names the records in its order and the commits in i
   expect(nodes.toldOf("promote")).toMatchObject([{ to: "host-b", body: { cause, loss: { from: 4, to: 6 } } }]);
 });
 
+test("failover --accept-loss deposes the fence of a failed takeover, which no stuck host has read", async () => {
+  const chain = history(6);
+  chain.fence("host-c");
+  const { record, bytes } = chain.records.at(-1)!;
+  await vault.put(recordName(POOL, record.header.slot), bytes);
+  await failover("--accept-loss", "4", "--yes");
+  expect(nodes.toldOf("promote")[0]).toMatchObject({ body: { fence: record.header.id, loss: { from: 4, to: 7 } } });
+});
+
 describe("failover --accept-loss refuses, and changes nothing,", () => {
   afterEach(() => expect(nodes.toldOf("promote")).toEqual([]));
 
