@@ -19,6 +19,8 @@ test("uploads, downloads and feeds through two proxies, while the primary is kil
   for (let kill = 1; kill <= KILLS; kill++) {
     const before = clients.known.length;
     await until(() => clients.known.length >= before + 10, PATIENCE);
+    // A request that two kills in a row hit counts as their cause, and rightly fails.
+    await until(() => clients.known.slice(before).some(({ path }) => path.startsWith("large/")), PATIENCE);
     const primary = await scenario.settled({ epoch: kill });
     await nodes.signal(primary, "SIGKILL");
     await scenario.settled({ epoch: kill + 1, standbys: 1 });
