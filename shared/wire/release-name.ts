@@ -19,3 +19,9 @@ export const lacksNewKeys = (version: string | null): boolean => version?.starts
 
 /** Such a proxy replaces a host that runs a long schema entry after `takeover.timeout`, and such a primary hands over before their trial. */
 export const ignoresEntries = (version: string | null): boolean => version === "0.1.0";
+
+/** Version 0.1.0 starts on Node.js 26, but a large row id ends its host there, and its proxy drops some responses. */
+export const nodeJsProblemOf = (version: string | null, node: string | null): string | null =>
+  version === "0.1.0" && node !== null && Number.parseInt(node) >= 26
+    ? "0.1.0 fails on this Node.js: replace the program now, or put Node.js 24 back"
+    : null;

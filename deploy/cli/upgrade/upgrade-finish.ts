@@ -79,6 +79,6 @@ const olderPrograms = ({ hosts }: ClusterSnapshot): readonly string[] =>
 
 function textOf({ pool, host, from, to, raised, slot }: Finished): string {
   if (raised) return `pool ${pool} is written in version ${to} from slot ${slot} on, instead of ${from} (by ${host})`;
-  if (from === to) return `pool ${pool} is already written in version ${to}; ${host} knows no newer one`;
+  if (from === to) return `pool ${pool} is already written in version ${to}, so there is nothing to raise`;
   return `pool ${pool} would be written in version ${to} instead of ${from}: all hosts read it`;
 }

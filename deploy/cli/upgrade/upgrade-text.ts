@@ -1,4 +1,5 @@
 /** Formats the output of `hotspare upgrade check` for people. */
+import { nodeJsProblemOf } from "../../../shared/wire/release-name.ts";
 import { createColors } from "picocolors";
 import { rangeOf } from "../../../shared/formats/journal/record-versions.ts";
 import type { MemberState } from "../../../shared/vault/members/member-states.ts";
@@ -70,9 +71,11 @@ function roleText({ id, kind, pools }: NodeVersions, { starting }: UpgradePlan):
   return [...Map.groupBy(pools, ({ role }) => role)].map(([role, all]) => `${role} of ${all.length}`).join(", ");
 }
 
-function remarkOn({ problem, node, kind, pools }: NodeVersions, own: OwnVersions): string {
+function remarkOn({ problem, node, kind, pools, program }: NodeVersions, own: OwnVersions): string {
   if (problem !== null) return problem;
   if (pools.some(isTooOldFor)) return "its program is too old to read a pool";
+  const misfit = nodeJsProblemOf(program, node);
+  if (misfit !== null) return misfit;
   const unfit = pools.find(isUnfit);
   if (unfit !== undefined) return `pool ${unfit.pool}: ${unfit.schemaProblem}`;
   const trying = pools.find(({ untried }) => untried !== undefined);
@@ -126,9 +129,21 @@ function stepLines(steps: readonly UpgradeStep[], shown: UpgradeShown): string {
   return [
     "one after the other, each when the previous one is healthy again:",
     ...lines,
+    ...(hasUpdates ? nodeJsAdvice(shown) : []),
     ...(hasHosts ? [SHARED_FILES] : []),
     ...(hasUpdates && shown.hasUnits === true ? [NEW_UNITS] : []),
   ].join("\n");
+}
+
+/** The new program does not start on an older line of Node.js, and by then the old one has been stopped. */
+function nodeJsAdvice({ nodes, own }: UpgradeShown): readonly string[] {
+  const isOlder = (node: string | null): boolean => node !== null && Number.parseInt(node) < Number.parseInt(own.node);
+  const ids = nodes.filter(({ node }) => isOlder(node)).map(({ id }) => id);
+  return ids.length === 0
+    ? []
+    : [
+        `install Node.js ${own.node} on each machine just before its first step: ${ids.join(", ")} still run on an older one`,
+      ];
 }
 
 /** A host loads the files of its threads only when it needs them. */
@@ -149,7 +164,8 @@ function stepText(step: UpgradeStep, { nodes, inMaintenance = false, hasUnits = 
       if (inMaintenance && step.serves.length > 0)
         return `${step.node}: during the maintenance it hands nothing over as it stops, so first run hotspare switchover --pool for ${step.serves.join(", ")}. Stop it with ${stop}, ${start}`;
       const handsOver = step.serves.length === 0 ? "" : ` (hands over ${step.serves.join(", ")} as it stops)`;
-      return `${step.node}: stop it with ${stop}${handsOver}, ${start}`;
+      const drain = step.kind === "proxy" ? "lead its clients to the other proxies, " : "";
+      return `${step.node}: ${drain}stop it with ${stop}${handsOver}, ${start}`;
     }
     case "member":
       return `${step.node}: restart its member of the vault with the new program: ${command("restart", "member", step.node)}`;

@@ -122,6 +122,20 @@ describe("upgrade check", () => {
     expect(nodes).toMatchObject([{ program: "0.1.0", release: name }]);
   });
 
+  test("says to install Node.js first where a node runs on an older line", async () => {
+    report = { ...report, version: "0.0.1" };
+    expect((await run("check")).out).not.toContain("install Node.js");
+    report = { ...report, node: "24.21.0" };
+    expect((await run("check")).out).toContain(`install Node.js ${process.versions.node} on each machine just before`);
+  });
+
+  test("names a node of 0.1.0 that has restarted on Node.js 26", async () => {
+    report = { ...report, version: "0.1.0", node: "24.21.0" };
+    expect((await run("check")).out).not.toContain("0.1.0 fails on this Node.js");
+    report = { ...report, node: "26.15.1" };
+    expect((await run("check")).out).toContain("0.1.0 fails on this Node.js");
+  });
+
   test("says what to do next, and with exit code 69 what stands in its way", async () => {
     report = { ...report, version: "0.0.1" };
     const { code, out, err } = await run("check");

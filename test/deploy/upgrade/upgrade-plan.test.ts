@@ -253,7 +253,7 @@ describe("the plan of an upgrade goes machine by machine", () => {
 });
 
 test.each([
-  ["0.1.0", "proxy-1: stop it with SIGTERM"],
+  ["0.1.0", "proxy-1: lead its clients to the other proxies, stop it with SIGTERM"],
   ["0.1.1", "proxy-1: replace its program, then run systemctl reload"],
 ])("the step for a proxy of %s says how it gets the new program", (program, advice) => {
   const nodes = [primary("host-a"), host("host-b", {}), proxy("proxy-1", { program })];

@@ -1,7 +1,7 @@
 /** Checks whether all nodes run the same versions of Hotspare and Node.js. Pure. */
 import { respondingHosts, type DoctorFacts } from "./evidence/facts.ts";
 import { orOk, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
-import { releaseOf } from "../../../../shared/wire/release-name.ts";
+import { nodeJsProblemOf, releaseOf } from "../../../../shared/wire/release-name.ts";
 import { viewLines } from "./view-lines.ts";
 
 interface KnownVersion {
@@ -21,11 +21,20 @@ export function versionFindings(facts: DoctorFacts): readonly FindingLine[] {
   const runtimes = hosts.flatMap(({ host, report }) =>
     report.node === undefined ? [] : [{ id: host.id, version: report.node }],
   );
+  const misfits = hosts.flatMap(({ host, report: { version: program, node = null } }) => {
+    const mend = nodeJsProblemOf(program, node);
+    return mend === null ? [] : [warning("versions", `${host.id} runs hotspare ${program} on Node.js ${node}`, mend)];
+  });
+  const isUpgrading = programs.some((one) => one.version !== version);
+  const sameNode = isUpgrading
+    ? "replace it on each machine together with the program"
+    : "use the same one on all hosts";
   return orOk(
     [
+      ...misfits,
       ...viewLines(facts, "versions"),
       ...differing("hotspare", { id: "this command", version }, programs, "finish the upgrade, node by node"),
-      ...differing("Node.js", { id: "this command", version: runtime }, runtimes, "use the same one on all hosts"),
+      ...differing("Node.js", { id: "this command", version: runtime }, runtimes, sameNode),
     ],
     "versions",
     `hotspare ${version}, Node.js ${runtime}`,
