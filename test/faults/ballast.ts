@@ -8,16 +8,20 @@ export const MEGABYTE = 1024 * 1024;
 export class Ballast {
   readonly #folder: string;
   readonly #files: string[] = [];
+  readonly #nameless: number[] = [];
 
   constructor(folder: string) {
     this.#folder = folder;
     onTestFinished(() => this.drop());
   }
 
-  /** Leaves this many bytes free. */
+  /** Leaves this many bytes free. The file has no name, because hosts would replicate one in the folder of a server. */
   leaveBytes(bytes: number): void {
     const chunk = Buffer.alloc(256 * 1024);
-    const fd = openSync(this.#file(), "w");
+    const file = this.#file();
+    const fd = openSync(file, "w");
+    this.#nameless.push(fd);
+    rmSync(file);
     try {
       for (let free = freeBytes(this.#folder); free > bytes; free = freeBytes(this.#folder)) {
         writeSync(fd, chunk, 0, Math.min(chunk.length, free - bytes));
@@ -25,8 +29,6 @@ export class Ballast {
     } catch (error) {
       // Another process took the rest meanwhile.
       if ((error as NodeJS.ErrnoException).code !== "ENOSPC") throw error;
-    } finally {
-      closeSync(fd);
     }
   }
 
@@ -36,6 +38,7 @@ export class Ballast {
   }
 
   drop(): void {
+    for (const fd of this.#nameless.splice(0)) closeSync(fd);
     for (const file of this.#files.splice(0)) rmSync(file, { force: true });
   }
 

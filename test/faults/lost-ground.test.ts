@@ -182,7 +182,7 @@ describeWith(["bindfs", "strace"], "a primary that dies before it tells anybody"
     for (const call of ["write", "writev"]) {
       for (const nth of [1, 2, 3]) {
         const primary = await cluster.nodes.served();
-        await cluster.inject(primary, "MainThread", { faults: [`${call}:signal=KILL:when=${nth}`] });
+        await cluster.inject(primary, "node-MainThread", { faults: [`${call}:signal=KILL:when=${nth}`] });
         await cluster.ended(primary);
         await cluster.servedByOther(primary);
         await cluster.progress();
