@@ -21,7 +21,8 @@ const TURN_MS = 1000;
 const LONG = { timeoutMs: 120_000, everyMs: 50 };
 
 const descriptors = Number(spawnSync("sh", ["-c", "ulimit -Hn"], { encoding: "utf8" }).stdout);
-const tooFew = descriptors < PLACES + 1000;
+// A proxy keeps half of them for its connections to hosts.
+const tooFew = descriptors < 2 * PLACES + 1000;
 if (tooFew) process.stderr.write(`skipped: ten thousand parked requests (only ${descriptors} file descriptors)\n`);
 
 const requestsOf = (name: string, count: number): readonly string[] =>
