@@ -3,6 +3,7 @@ import type { Agent, ClientRequest, IncomingHttpHeaders, OutgoingHttpHeaders, Se
 import { Socket } from "node:net";
 import { finished } from "node:stream";
 import type { Clock } from "../../shared/clock.ts";
+import { waitingBytes } from "../../shared/net/waiting-bytes.ts";
 import { deadline } from "../../shared/deadline.ts";
 import { IncomingMessage, request as send } from "../../shared/net/node-http.ts";
 import { isReservedHeader } from "../../shared/wire/headers.ts";
@@ -152,7 +153,7 @@ export function shortBody(response: IncomingMessage, clock: Clock): Promise<Buff
 }
 
 /** Returns what is left of a complete response. */
-export const bodyOf = (response: IncomingMessage): Buffer => (response.read() as Buffer | null) ?? NOTHING;
+export const bodyOf = (response: IncomingMessage): Buffer => waitingBytes(response);
 
 export const isEventStream = ({ headers }: IncomingMessage): boolean =>
   String(headers["content-type"]).startsWith("text/event-stream");

@@ -4,6 +4,7 @@
  */
 import type { Socket } from "node:net";
 import type { Clock } from "../../../shared/clock.ts";
+import { waitingBytes } from "../../../shared/net/waiting-bytes.ts";
 import { deadline } from "../../../shared/deadline.ts";
 import { IDLE_SECONDS } from "./client-timeouts.ts";
 import { readProxyHeader } from "./proxy-header.ts";
@@ -37,8 +38,8 @@ export class AnnouncedClients {
     const cancel = deadline(this.#clock, TIMEOUT_MS, end);
     let bytes: Buffer = Buffer.alloc(0);
     const onReadable = (): void => {
-      const more = socket.read() as Buffer | null;
-      if (more === null) return;
+      const more = waitingBytes(socket);
+      if (more.length === 0) return;
       bytes = Buffer.concat([bytes, more]);
       const header = readProxyHeader(bytes);
       if (header.type === "partial") return;

@@ -4,7 +4,8 @@ import { Agent, createServer, request, type IncomingMessage, type Server } from 
 import { createServer as createRawServer, type AddressInfo, type Server as RawServer } from "node:net";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { answerHeaders, forward, passOn, receivedBody } from "../../../host/program/program-exchange.ts";
+import { answerHeaders, bodyOf, forward, passOn, receivedBody } from "../../../host/program/program-exchange.ts";
+import { until } from "../../until.ts";
 
 const REFUSAL = "HTTP/1.1 401 Unauthorized\r\ncontent-length: 6\r\n\r\nlog in";
 
@@ -63,4 +64,12 @@ test("a long download leaves no listeners at its response, of which Node.js woul
   });
   const answer = await fetch(`http://127.0.0.1:${await portOf(host)}/`);
   expect([(await answer.bytes()).length, counts.size]).toEqual([2e7, 1]);
+});
+
+test("a response that has arrived in several pieces is passed on whole", async () => {
+  const pieces = "HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n3\r\none\r\n3\r\ntwo\r\n0\r\n\r\n";
+  const port = await portOf(createRawServer((socket) => socket.once("data", () => socket.end(pieces))));
+  const [response] = (await once(request({ host: "127.0.0.1", port }).end(), "response")) as [IncomingMessage];
+  await until(() => response.complete);
+  expect(String(bodyOf(response))).toBe("onetwo");
 });
