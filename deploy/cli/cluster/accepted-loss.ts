@@ -105,6 +105,16 @@ export async function readLoss(
   return { loss, fence };
 }
 
+/**
+ * Returns whether the owner of the fence is stuck, and so does not serve. Any other owner may have come back with all
+ * records since the snapshot, and no order may depose it unseen.
+ */
+export function isOfStuckHost({ owner }: FenceMessage, pool: PoolId, { hosts }: ClusterSnapshot): boolean {
+  const report = hosts.find(({ host }) => host.id === owner)?.report;
+  const entry = report ? poolEntryIn(report, pool) : null;
+  return entry !== null && stuckAtOf(entry) !== null;
+}
+
 export function lossText({ from, to, commits, firstLsn, lastLsn }: AcceptedLoss): string {
   const what = `${commits} commit${commits === 1 ? "" : "s"}`;
   return `${what}${commits === 0 ? "" : `, LSN ${range(firstLsn, lastLsn)}`} (slot ${range(from, to)})`;

@@ -3,7 +3,14 @@ import { InvalidArgumentError } from "commander";
 import { readHostStatusFile } from "../../../shared/formats/host-status-file.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import { slot, type Slot } from "../../../shared/position.ts";
-import { lossConsequences, lossText, readLoss, withoutAlarm, type AcceptedLoss } from "../cluster/accepted-loss.ts";
+import {
+  isOfStuckHost,
+  lossConsequences,
+  lossText,
+  readLoss,
+  withoutAlarm,
+  type AcceptedLoss,
+} from "../cluster/accepted-loss.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { consequences, planTakeover, type ForcedTakeover } from "../cluster/forced-takeover.ts";
 import {
@@ -104,7 +111,7 @@ async function planFor(order: Order<FailoverOptions>): Promise<Planned> {
   }
   const planned = planTakeover(config, pool, to, withoutAlarm(snapshot, pool, from));
   const { loss, fence } = await withVault(config, context, ({ vault }) => readLoss(vault, pool, from));
-  const takeover = { ...planned, fence: fence ?? planned.fence };
+  const takeover = fence !== null && isOfStuckHost(fence, pool, snapshot) ? { ...planned, fence } : planned;
   return { takeover, effects: lossConsequences(loss, { pool, target: takeover.target, snapshot }), loss };
 }
 

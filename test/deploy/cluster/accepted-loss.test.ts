@@ -68,6 +68,16 @@ test("failover --accept-loss deposes the fence of a failed takeover, which no st
   expect(nodes.toldOf("promote")[0]).toMatchObject({ body: { fence: record.header.id, loss: { from: 4, to: 7 } } });
 });
 
+test("failover --accept-loss does not depose a former primary that has come back unseen", async () => {
+  const chain = history(6);
+  chain.fence("host-a");
+  const { record, bytes } = chain.records.at(-1)!;
+  await vault.put(recordName(POOL, record.header.slot), bytes);
+  await failover("--accept-loss", "4", "--yes");
+  // A host refuses an order that names an older fence.
+  expect(nodes.toldOf("promote")).toMatchObject([{ body: { fence: expect.not.stringMatching(record.header.id) } }]);
+});
+
 describe("failover --accept-loss refuses, and changes nothing,", () => {
   afterEach(() => expect(nodes.toldOf("promote")).toEqual([]));
 
