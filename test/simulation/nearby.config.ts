@@ -13,7 +13,9 @@ export default defineConfig({
   test: {
     root: `${import.meta.dirname}/../..`,
     include: [mutation.test],
-    reporters: ["json"],
+    reporters: [["json", { stdout: true }]],
+    // The cache knows a module by its file on the disk, so it would serve the code of the previous mutation.
+    fsModuleCache: false,
     pool: "forks",
     maxWorkers: 1,
     execArgv: ["--disable-warning=ExperimentalWarning"],
