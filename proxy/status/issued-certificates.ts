@@ -38,11 +38,16 @@ const CURES: readonly Cure[] = [
     mend: "let the proxies open connections to the authority, and check tls.public.acme.directory: they try again by themselves",
   },
   { reason: /rateLimited|rate limit|too many/i, mend: "wait: the proxies try again by themselves" },
-  { reason: /\bCAA\b/, mend: "allow the authority in the CAA entry of the domain" },
+  // A lookup that fails also says "refused", "timed out" or "CAA", so it comes before the cures for these words.
   {
-    reason: /NXDOMAIN|SERVFAIL|no such host|DNS problem|no valid (?:A|IP)/i,
+    reason: /NXDOMAIN|no such host|no valid (?:A|IP)|could not resolve/i,
     mend: "make a DNS entry for the name that leads to the proxies",
   },
+  {
+    reason: /SERVFAIL|DNS problem|DNSSEC|\blookup \S+ on |\budp\b|:53\b|server misbehaving/i,
+    mend: "repair the name servers of the domain, or the DNS resolver of a private authority: the authority cannot look the name up",
+  },
+  { reason: /\bCAA\b/, mend: "allow the authority in the CAA entry of the domain" },
   {
     reason: /refused|timeout|timed out|firewall|unreachable|no route|reset/i,
     mend: "open port 80 of each address to which the name leads, from the whole internet",

@@ -110,16 +110,22 @@ test("a certificate of another CA is one error that names its keys, whoever reje
   ]);
 });
 
-test("a certificate that an authority refuses is one warning with the cure, whichever proxies report it", () => {
-  const reason = "tls.public.acme: no new certificate for www.example.org: Connection refused";
+test.each([
+  ["Connection refused", /^open port 80 of each address/],
+  ["dial tcp 192.0.2.7:80: connect: connection refused", /^open port 80 of each address/],
+  ["DNS problem: NXDOMAIN looking up A for www.example.org", /^make a DNS entry/],
+  ["lookup www.example.org on 192.0.2.53:53: no such host", /^make a DNS entry/],
+  ['Could not resolve URL "http://www.example.org:80/"', /^make a DNS entry/],
+  ["read udp 192.0.2.7:40112->192.0.2.53:8053: read: connection refused", /^repair the name servers/],
+  ["DNS problem: query timed out looking up A for www.example.org", /^repair the name servers/],
+  ["DNS problem: SERVFAIL looking up CAA for example.org", /^repair the name servers/],
+  ["CAA record for example.org prevents issuance", /^allow the authority/],
+])("an authority that says '%s' is one warning with the cure, whichever proxies report it", (words, cure) => {
+  const reason = `tls.public.acme: no new certificate for www.example.org: ${words}`;
   const proxies = facts().status.proxies.map((proxy) => ({ ...proxy, certificates: [{ reason, isRejected: false }] }));
   const found = diagnose(facts({ status: { ...facts().status, proxies } })).filter(({ text }) => text.includes("acme"));
   expect(found).toMatchObject([
-    {
-      subject: "certificates",
-      text: `proxy-1, proxy-2: ${reason}`,
-      mend: expect.stringMatching(/^open port 80 of each address/),
-    },
+    { subject: "certificates", text: `proxy-1, proxy-2: ${reason}`, mend: expect.stringMatching(cure) },
   ]);
 });
 
