@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { until } from "../until.ts";
-import { FaultedCluster } from "./faulted-cluster.ts";
+import { FaultedCluster, WITH_LASTING_IMAGE_THREAD } from "./faulted-cluster.ts";
 import { describeWith } from "./requirement.ts";
 
 describeWith(["strace"], "a sync that fails", () => {
@@ -45,16 +45,18 @@ describeWith(["strace"], "a sync that fails", () => {
   });
 
   test("of the checkpoints' folder: there is no such checkpoint, and the primary ends, since it may acknowledge nothing more", async () => {
-    const cluster = await FaultedCluster.make();
+    const cluster = await FaultedCluster.make(WITH_LASTING_IMAGE_THREAD);
     await cluster.begin();
     const primary = await cluster.nodes.served();
     await cluster.nodes.command("checkpoint");
     const paths = [join(cluster.vault, "pools/main/checkpoints")];
     await cluster.inject(primary, "hotspare-image", { faults: ["fsync:error=EIO:when=1"], paths });
-    await expect(cluster.nodes.command("checkpoint")).rejects.toThrow();
+    // The command repeats its request at the next primary.
+    const answer = await cluster.nodes.command("checkpoint");
     await cluster.ended(primary);
-    expect(cluster.said(primary, "the host kills itself")).toHaveLength(1);
-    await cluster.servedByOther(primary);
+    expect(cluster.said(primary, "checkpoint published")).toHaveLength(1);
+    expect(cluster.said(primary, "the host kills itself")).toMatchObject([{ code: "HS_VAULT_UNDURABLE" }]);
+    expect(answer).toContain(`by ${await cluster.servedByOther(primary)},`);
     await cluster.progress();
     cluster.nodes.start(primary);
     await cluster.follow();

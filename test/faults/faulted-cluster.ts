@@ -6,8 +6,9 @@
 import { cpSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { Nodes, type ClusterShape } from "../cluster/nodes.ts";
+import { Nodes, ON_LOOPBACK, type ClusterShape } from "../cluster/nodes.ts";
 import { documentIds } from "../cluster/writers.ts";
+import { SOURCE_MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { Clients } from "./clients.ts";
 import { Injection, type InjectionOptions } from "./injection.ts";
@@ -29,6 +30,13 @@ export interface Load {
 }
 
 type ThreadFault = Omit<InjectionOptions, "thread">;
+
+const IMAGE_HOOK = new URL("./lasting-image-thread-hook.ts", import.meta.url).href;
+/** For faults in the thread `hotspare-image`, which otherwise ends soon after each checkpoint. */
+export const WITH_LASTING_IMAGE_THREAD: FaultedShape = {
+  program: SOURCE_MAIN,
+  placement: { ...ON_LOOPBACK, environment: () => ({ NODE_OPTIONS: `--import ${IMAGE_HOOK}` }) },
+};
 
 export const PATIENCE_MS = 60_000;
 const SPACE = "load";

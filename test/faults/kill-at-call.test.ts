@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { until } from "../until.ts";
 import { crashPoints, killAt, sample, type CrashPoint } from "./crash-points.ts";
-import { FaultedCluster } from "./faulted-cluster.ts";
+import { FaultedCluster, WITH_LASTING_IMAGE_THREAD } from "./faulted-cluster.ts";
 import { InjectedNode } from "./injected-node.ts";
 import { describeWith } from "./requirement.ts";
 
@@ -25,6 +25,8 @@ const RESTORE = { mkdir: 6, write: 8, pwrite64: 20, fsync: 4, fdatasync: 4, rena
 /** Kills the primary there, waits for another one, and restarts the killed host. */
 async function killPrimary(cluster: FaultedCluster, point: CrashPoint, thread: string): Promise<void> {
   const primary = await cluster.nodes.served();
+  // The first checkpoint of a term starts that thread.
+  if (thread === "hotspare-image") await cluster.nodes.command("checkpoint");
   await cluster.inject(primary, thread, { faults: [killAt(point)] });
   if (thread === "hotspare-image") await cluster.nodes.command("checkpoint").catch(() => undefined);
   await cluster.ended(primary);
@@ -83,9 +85,8 @@ describeWith(["strace"], "a host killed before a single call", () => {
   });
 
   test("of a checkpoint", async () => {
-    const cluster = await FaultedCluster.make();
+    const cluster = await FaultedCluster.make(WITH_LASTING_IMAGE_THREAD);
     await cluster.begin();
-    await cluster.nodes.command("checkpoint");
     for (const point of sample("checkpoint", crashPoints(CHECKPOINT), 5))
       await killPrimary(cluster, point, "hotspare-image");
     await cluster.follow();
