@@ -31,6 +31,10 @@ const LONG_ENTRIES_MS = 5000;
 export const hasLongEntries = (entry: { readonly entriesMs?: number | undefined } | null): boolean =>
   (entry?.entriesMs ?? 0) >= LONG_ENTRIES_MS;
 
+/** Returns how long a host may need for its new schema entries. Until a trial has told that, it may be any time. */
+export const worstEntriesMs = (entry: Pick<PoolReport, "entriesMs" | "untried"> | null): number =>
+  entry?.untried === undefined ? (entry?.entriesMs ?? 0) : Number.POSITIVE_INFINITY;
+
 /** Negative: the pool belongs to `a` rather than to `b`. */
 export const compareHomes = (a: Home, b: Home, { writtenPreferred }: HomeRules): number =>
   Number(hasLongEntries(a.entry)) - Number(hasLongEntries(b.entry)) ||

@@ -38,7 +38,7 @@ import { refusedWrites, stillRefusedText } from "./hand-over-pool.ts";
 import { forecastProgram, type ProgramForecast } from "./program-forecast.ts";
 import type { MembersForecast } from "./members-forecast.ts";
 import { forecastPauses, type Pause, type PausePhase, type TakeoverTime } from "./pause-forecast.ts";
-import { hasLongEntries, homeRulesOf, placeIn } from "../../../shared/wire/home-order.ts";
+import { hasLongEntries, homeRulesOf, placeIn, worstEntriesMs } from "../../../shared/wire/home-order.ts";
 
 export interface FailureScenario {
   readonly config: Config;
@@ -121,6 +121,7 @@ function forecastPool(pool: PoolId, scenario: Course): PoolForecast {
           takeover: scenario.takeover(pool, successor),
           start: program.start,
           entries: entriesPhase(pool, successor, snapshot),
+          dampedMs: worstEntriesMs(poolEntryAt(snapshot, successor, pool)),
         }).filter(({ when }) => !scenario.stops.includes(when));
   const lone = soleHostOf(poolDecisions(snapshot.decisions), pool);
   const refused = refusedWrites(snapshot, pool);

@@ -36,14 +36,17 @@ export function forecastPauses(
     takeover,
     start,
     entries = null,
+    dampedMs = entries?.ms ?? 0,
   }: {
     readonly takeover: TakeoverTime;
     readonly start: PausePhase | null;
     readonly entries?: PausePhase | null;
+    /** The time that proxies assume for the entries. */
+    readonly dampedMs?: number;
   },
 ): readonly Pause[] {
   return (["process", "machine"] as const).map((when) => {
-    const detection = when === "process" ? refused(config) : missed(config, entries?.ms ?? 0);
+    const detection = when === "process" ? refused(config) : missed(config, dampedMs);
     const agreement = byStandby ? standby(config, detection.ms) : news(config);
     const parts = [
       detection,
@@ -69,7 +72,10 @@ function missed(config: Config, entriesMs: number): PausePhase {
   const { failures, intervalMs, timeoutMs } = config.health;
   const ms = (failures - 1) * intervalMs + timeoutMs;
   const delayMs = entriesDelayMs(entriesMs, failoverSettings(config));
-  if (delayMs > ms) return { what: "detection", ms: delayMs, from: "a tenth of the entries, health.damp at most" };
+  const from = Number.isFinite(entriesMs)
+    ? "a tenth of the entries, health.damp at most"
+    : "health.damp, for untried entries";
+  if (delayMs > ms) return { what: "detection", ms: delayMs, from };
   return { what: "detection", ms, from: `${failures} heartbeats without a response (health)` };
 }
 

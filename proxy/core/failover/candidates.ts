@@ -9,7 +9,14 @@
  */
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
 import { isQuarantined as saysQuarantined, ineligibilityOf, vaultProblemOf } from "../../../shared/wire/eligibility.ts";
-import { compareHomes, hasLongEntries, placeIn, type Home, type HomeRules } from "../../../shared/wire/home-order.ts";
+import {
+  compareHomes,
+  hasLongEntries,
+  placeIn,
+  worstEntriesMs,
+  type Home,
+  type HomeRules,
+} from "../../../shared/wire/home-order.ts";
 import { isOnlyStarting } from "../../../shared/wire/vault-outage.ts";
 import { failureCount, hasFailed, missingProgram } from "../../../shared/wire/program-report.ts";
 import type { HostHealth } from "../health/host-health.ts";
@@ -63,13 +70,13 @@ export function candidates(
 }
 
 /**
- * Returns hosts with long schema entries that leave their turn to others. While the vault refuses every fence, the first host
+ * Returns hosts with long or untried schema entries that leave their turn to others. While the vault refuses every fence, the first host
  * to try after the repair gets the pool, and an entry cannot be undone. Such a host tries again when it stops reporting its refusal.
  * @param failed hosts whose last order failed, and which get another one soon
  */
 export function keptBack(hosts: readonly HostHealth[], failed: readonly NodeId[], pool: PoolId): readonly NodeId[] {
   const refused = hosts.filter((health) => entryOf(health, pool)?.fenceRefused !== undefined);
-  const long = refused.filter((health) => hasLongEntries(entryOf(health, pool)));
+  const long = refused.filter((health) => hasLongEntries({ entriesMs: worstEntriesMs(entryOf(health, pool)) }));
   const hasOther = refused.some((health) => !long.includes(health) && failed.includes(health.host));
   return hasOther ? long.map(({ host }) => host) : [];
 }

@@ -9,6 +9,7 @@ import { hasVault, isHostQuarantined } from "./candidates.ts";
 import { dampingDelayMs, entriesDelayMs } from "./flap-damping.ts";
 import type { HostHealth, Verdict } from "../health/host-health.ts";
 import { isTooBusyToWrite } from "../../../shared/wire/eligibility.ts";
+import { worstEntriesMs } from "../../../shared/wire/home-order.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { APPLIES_JOURNAL } from "../../../shared/wire/work.ts";
 import { isDownFor } from "./pool-hang.ts";
@@ -48,11 +49,11 @@ export function judgePrimary(
   return nowMs >= countsMs ? opinion : { type: "wait", untilMs: countsMs };
 }
 
-/** Returns how long the quickest standby would run schema entries before it serves. */
+/** Returns how long the quickest standby may run schema entries before it serves. */
 function shortestEntriesMs(view: PoolView, hosts: Hosts): number {
   const times = [...hosts.values()].flatMap(({ host, report }) => {
     const entry = report === null || isDownFor(view, host, hosts) ? null : poolReportOf(report.body, view.pool);
-    return entry?.role === "standby" && entry.unfit === null ? [entry.entriesMs ?? 0] : [];
+    return entry?.role === "standby" && entry.unfit === null ? [worstEntriesMs(entry)] : [];
   });
   return times.length === 0 ? 0 : Math.min(...times);
 }

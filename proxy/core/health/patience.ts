@@ -5,6 +5,7 @@
  * proxy gives that host's probes more time, and allows it a longer silence, until the host answers in time again. A
  * refused connection counts as soon as ever.
  */
+import { worstEntriesMs } from "../../../shared/wire/home-order.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
 import { RUNS_ENTRY } from "../../../shared/wire/work.ts";
 import type { FailoverSettings } from "./timing.ts";
@@ -55,9 +56,10 @@ const LONG_ENTRIES_MS = 1000;
  */
 export const isEntering = ({ pools }: HostReport): boolean =>
   pools.some(
-    ({ role, entriesMs = 0, work }) =>
-      work?.what.startsWith(RUNS_ENTRY) === true ||
-      (entriesMs >= LONG_ENTRIES_MS && (role === "taking-over" || !pools.some(({ serving }) => serving))),
+    (entry) =>
+      entry.work?.what.startsWith(RUNS_ENTRY) === true ||
+      (worstEntriesMs(entry) >= LONG_ENTRIES_MS &&
+        (entry.role === "taking-over" || !pools.some(({ serving }) => serving))),
   );
 
 const runsLongEntry = ({ pools }: HostReport): boolean =>

@@ -233,6 +233,12 @@ describe("the forecast of how long writes would wait", () => {
     expect(machine).toMatchObject({ when: "machine", parts: [{ ms: 750 }, { ms: 10 }, { ms: 32 }], totalMs: 792 });
   });
 
+  test("a silent machine gets health.damp while all standbys still try a schema entry", () => {
+    const trying = { untried: "it still tries schema entry long" };
+    const [, machine] = forecastOf(["host-a"], { poolB: trying, poolC: trying }).pauses;
+    expect(machine?.parts[0]).toEqual({ what: "detection", ms: 10_000, from: "health.damp, for untried entries" });
+  });
+
   test("is not promised for a failure after which the vault accepts nothing", () => {
     const { pauses } = forecastOf(["host-a"], { stops: ["machine"] });
     expect(pauses.map(({ when }) => when)).toEqual(["process"]);

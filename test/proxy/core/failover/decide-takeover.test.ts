@@ -3,7 +3,7 @@ import { A, B, bootOf, C, fence, MAIN, primary, report, World, SETTINGS } from "
 import { poolEvents } from "../../../../proxy/core/change-events.ts";
 import { hex } from "../../fake-host.ts";
 import { statusOf } from "../../admin/status-of.ts";
-import type { HostReport } from "../../../../shared/wire/reports.ts";
+import type { HostReport, PoolReport } from "../../../../shared/wire/reports.ts";
 
 /** Returns how often host-b is asked while this time passes without news. */
 function looksIn(world: World, ms: number): number {
@@ -154,21 +154,24 @@ describe("an order that fails", () => {
     expect(refuse(ordered(), fence(A, 1)).take()).toEqual(["host-c deposes 1"]);
   });
 
-  it("leads to no order to a host with a long entry while the vault refuses the fences of both", () => {
-    const refused = { fence: fence(A, 1), fenceRefused: "EACCES" };
-    const world = ordered();
-    world.nowMs += 1;
-    world.heard(B, report(B, refused)).heard(C, report(C, { ...refused, entriesMs: 180_000 }));
-    expect(refuse(world, fence(A, 1)).take()).toEqual([]);
-    expect(statusOf(world).pools[0]).toMatchObject({
-      state: "vault-unavailable",
-      trouble: "host-b, host-c could not take the pool over: EACCES",
-    });
-    world.nowMs += 1;
-    // Its own trouble may be over.
-    world.heard(C, report(C, { fence: fence(A, 1), entriesMs: 180_000 }));
-    expect(world.take()).toEqual(["host-c deposes 1"]);
-  });
+  it.each([{ entriesMs: 180_000 }, { untried: "it still tries schema entry long" }])(
+    "leads to no order to a host with %j while the vault refuses the fences of both",
+    (entry) => {
+      const refused = { fence: fence(A, 1), fenceRefused: "EACCES" };
+      const world = ordered();
+      world.nowMs += 1;
+      world.heard(B, report(B, refused)).heard(C, report(C, { ...refused, ...entry }));
+      expect(refuse(world, fence(A, 1)).take()).toEqual([]);
+      expect(statusOf(world).pools[0]).toMatchObject({
+        state: "vault-unavailable",
+        trouble: "host-b, host-c could not take the pool over: EACCES",
+      });
+      world.nowMs += 1;
+      // Its own trouble may be over.
+      world.heard(C, report(C, { fence: fence(A, 1), ...entry }));
+      expect(world.take()).toEqual(["host-c deposes 1"]);
+    },
+  );
 
   it("leads to no further order when the refusal names a newer fence, whose owner is judged instead", () => {
     const world = refuse(ordered(), fence(C, 2));
@@ -227,16 +230,16 @@ describe("an order that fails", () => {
 });
 
 describe("beside standbys with a schema entry of a minute", () => {
-  const standbys = (world: World, entriesOfC = 60_000): World =>
-    world
-      .heard(B, report(B, { fence: fence(A, 1), entriesMs: 60_000 }))
-      .heard(C, report(C, { fence: fence(A, 1), entriesMs: entriesOfC }));
+  const TRIED = { entriesMs: 60_000 };
+  const TRYING = { untried: "it still tries schema entry long on a copy of its state" };
+  const standbys = (world: World, [ofB, ofC]: readonly Partial<PoolReport>[]): World =>
+    world.heard(B, report(B, { fence: fence(A, 1), ...ofB })).heard(C, report(C, { fence: fence(A, 1), ...ofC }));
 
   /** Returns the orders after the primary has been silent for so long. */
-  function ordersAfter(ms: number, entriesOfC?: number): readonly string[] {
+  function ordersAfter(ms: number, entries: readonly Partial<PoolReport>[] = [TRIED, TRIED]): readonly string[] {
     const world = new World().atWork();
     for (let passedMs = 0; passedMs < ms; passedMs += SETTINGS.intervalMs)
-      standbys(world.after(SETTINGS.intervalMs), entriesOfC).failed(A, "timeout").dataFailed(A, "timeout");
+      standbys(world.after(SETTINGS.intervalMs), entries).failed(A, "timeout").dataFailed(A, "timeout");
     return world.take();
   }
 
@@ -245,11 +248,17 @@ describe("beside standbys with a schema entry of a minute", () => {
   });
 
   it("a primary that stalls is replaced as soon as ever if one standby can serve at once", () => {
-    expect(ordersAfter(3000, 0)).toEqual(["host-c deposes 1"]);
+    expect(ordersAfter(3000, [TRIED, {}])).toEqual(["host-c deposes 1"]);
+    expect(ordersAfter(3000, [TRYING, {}])).toEqual(["host-c deposes 1"]);
   });
 
-  it("a primary whose process has ended is replaced at once", () => {
-    expect(standbys(new World().atWork().after(1)).dead(A).take()).toEqual(["host-b deposes 1"]);
+  it("a primary that stalls keeps its pool for health.damp while no trial has ended", () => {
+    const orders = [9000, 11_000].map((ms) => ordersAfter(ms, [TRYING, TRYING]));
+    expect(orders).toEqual([[], ["host-b deposes 1"]]);
+  });
+
+  it.each([TRIED, TRYING])("a primary whose process has ended is replaced at once, beside %j", (entry) => {
+    expect(standbys(new World().atWork().after(1), [entry, entry]).dead(A).take()).toEqual(["host-b deposes 1"]);
   });
 });
 

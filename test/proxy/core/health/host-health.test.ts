@@ -260,6 +260,8 @@ it.each([
   [{ role: "taking-over", entriesMs: 39_000 }, 10_000, "down: missed"],
   [{ role: "taking-over", work: { what: "runs schema entry first", forMs: 900 } }, 2000, "suspect: timeout"],
   [{ role: "taking-over", work: { what: "runs schema entry first", forMs: 900 } }, 10_000, "down: missed"],
+  [{ untried: "it still tries schema entry long" }, 2000, "suspect: timeout"],
+  [{ untried: "it still tries schema entry long" }, 10_000, "down: missed"],
   [{ entriesMs: 50 }, 2000, "down: missed"],
   [{ entriesMs: 39_000, role: "primary", serving: true }, 2000, "down: missed"],
 ] as const)("a host with the schema entries %j that is silent for %i ms is %s", (entry, silentMs, verdict) => {
