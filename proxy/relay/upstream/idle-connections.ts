@@ -15,8 +15,11 @@ export class IdleConnections implements ConnectionOwner {
     this.#used = used;
   }
 
+  /** A socket reports its end some time after it was closed. A request on it would count as an execution. */
   pop(): UpstreamConnection | null {
-    return this.#idle.pop()?.connection ?? null;
+    let kept = this.#idle.pop();
+    while (kept?.connection.isClosed === true) kept = this.#idle.pop();
+    return kept?.connection ?? null;
   }
 
   onIdle(connection: UpstreamConnection): void {

@@ -84,6 +84,10 @@ export class UpstreamConnection implements BodySink, DataReader {
     return this.#isOpen;
   }
 
+  get isClosed(): boolean {
+    return this.#socket.destroyed;
+  }
+
   send(request: UpstreamRequest, listener: AttemptListener): void {
     const { head, body } = request;
     this.#request = request;

@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import { NO_BODY } from "../../../../proxy/http1/framing.ts";
 import { ReplayBuffer } from "../../../../proxy/relay/upstream/replay-buffer.ts";
 import { ByteBudget } from "../../../../proxy/relay/upstream/byte-budget.ts";
+import { IdleConnections } from "../../../../proxy/relay/upstream/idle-connections.ts";
 import { UpstreamConnection, type AttemptListener } from "../../../../proxy/relay/upstream/upstream-connection.ts";
 
 interface Open {
@@ -64,6 +65,15 @@ describe("a connection of the proxy to a host", () => {
     await say(host, OK);
     await say(host, "cd");
     expect(told).toEqual(["answered 200", "idle", "finished", "answered 200", "cd", "idle", "finished"]);
+  });
+
+  it("gets no next request if it was closed while idle, also before its socket has reported that", () => {
+    const idle = new IdleConnections(() => undefined);
+    const [older, newer] = [open().connection, open().connection];
+    for (const connection of [older, newer]) idle.onIdle(connection);
+    newer.abort();
+    expect(idle.pop()).toBe(older);
+    expect(idle.pop()).toBeNull();
   });
 
   it("leaves a body alone that has gone to another host, when it hears a late answer", async () => {
