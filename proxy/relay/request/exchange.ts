@@ -19,8 +19,9 @@ import { beginResponse, ResponseDelivery } from "./response-delivery.ts";
 import { EMPTY_BODY, ReplayBuffer } from "../upstream/replay-buffer.ts";
 import type { Client } from "./client.ts";
 import { LATE_MS, LateAnswer } from "./late-answer.ts";
+import { LateResponse } from "./late-response.ts";
 import { letFinish } from "./let-finish.ts";
-import { RetryBudget, type AttemptOutcome } from "./retry-budget.ts";
+import { RetryBudget, type AttemptOutcome, type Doubt } from "./retry-budget.ts";
 import { REJECT_CODES, type OpenRoute, type RejectReason, type ParkedRequest } from "./park-requests.ts";
 import { parkedLine } from "./forwarded-head.ts";
 import { outgoingRequest } from "./upstream-request.ts";
@@ -56,6 +57,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   #attempt: UpstreamConnection | null = null;
   #connection: "kept" | "fresh" = "kept";
   #attempts = 0;
+  /** `null` until an attempt may have been executed without a response. */
+  #late: LateResponse | null = null;
   #route: OpenRoute | null = null;
   #lastHost: NodeId | null = null;
   #settled: () => void = nothing;
@@ -166,9 +169,13 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   }
 
   onWhole(head: ResponseHead, body: string): void {
+    this.#relay.answers.answered(this.#route?.host);
+    this.#relay.gate.resetBackoff();
+    this.#respondWhole(head, body);
+  }
+
+  #respondWhole(head: ResponseHead, body: string): void {
     const relay = this.#relay;
-    relay.answers.answered(this.#route?.host);
-    relay.gate.resetBackoff();
     relay.context.onUse();
     this.#receivedBytes = body.length;
     this.#attempt = null;
@@ -294,15 +301,49 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     this.#delivery = null;
     this.#receivedBytes = 0;
     const code = this.#retries.endAttempt(executed, this.#route, this.body.replayable);
+    const route = this.#route;
     this.#route = null;
+    if (executed !== "no") (this.#late ??= new LateResponse()).mayHaveRun(this.#attempts);
     const doubt = executed === "doubted" ? this.#retries.doubt : null;
-    if (doubt !== null && attempt !== null) LateAnswer.await(attempt, context.clock, () => this.#retries.clear(doubt));
+    if (doubt !== null && attempt !== null && route !== null) this.#hearLate(attempt, route, doubt);
+    if (this.#respondLate()) return;
     if (code !== null) return this.#fail(code);
     context.metrics.replayed(config.id);
     // The routes may have changed during the attempt.
     const relay = this.#ownRelay();
     if (relay === this.#relay) this.#park(way);
     else this.#moveTo(relay);
+  }
+
+  /** Listens to the attempt that was just withdrawn. */
+  #hearLate(connection: UpstreamConnection, route: OpenRoute, doubt: Doubt): void {
+    const attempt = this.#attempts;
+    const heard = (): void => {
+      if (!this.waits || !this.#late?.usable) return;
+      this.#relay.gate.leave(this);
+      this.#parkTimer.stop();
+      this.#respondLate();
+    };
+    LateAnswer.await(connection, this.#relay.context.clock, {
+      onNothing: () => {
+        this.#retries.clear(doubt);
+        this.#late?.didNotRun(attempt);
+        heard();
+      },
+      onWhole: (head, body) => {
+        this.#late?.keep({ attempt, route, head, body });
+        heard();
+      },
+    });
+  }
+
+  /** Gives the client the response to a withdrawn attempt. Returns whether there was one. Call it only between attempts. */
+  #respondLate(): boolean {
+    const response = this.#late?.usable ?? null;
+    if (response === null) return false;
+    this.#route = response.route;
+    this.#respondWhole(response.head, response.body);
+    return true;
   }
 
   /** Only the pool that may have executed the request can tell whether it has. */

@@ -1,6 +1,7 @@
 /**
  * Hears what a host says of a request that was withdrawn from it. After a handover its answer "nothing happened here" may
  * be under way when the proxy learns of the next primary. Without it the proxy would count an execution that never was.
+ * A host that was only slow may also send the response itself.
  */
 import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { deadline } from "../../../shared/deadline.ts";
@@ -12,24 +13,31 @@ export const LATE_MS = 5000;
 /** Each keeps a connection open. Further withdrawn requests count as executed. */
 const MAX_AWAITED = 1024;
 
+export interface LateListener {
+  /** The host did not execute the request. */
+  readonly onNothing: () => void;
+  /** The host has sent a whole response at once. Longer ones are dropped. */
+  readonly onWhole: AttemptListener["onWhole"];
+}
+
 export class LateAnswer implements AttemptListener {
   static #awaited = 0;
   readonly #connection: UpstreamConnection;
-  readonly #onNothing: () => void;
+  readonly #listener: LateListener;
   readonly #cancel: Cancel;
   #isOver = false;
 
-  /** Takes the connection over, and closes it after the answer. `onNothing`: called if the host did not execute the request. */
-  static await(connection: UpstreamConnection, clock: Clock, onNothing: () => void): void {
+  /** Takes the connection over, and closes it after the answer. */
+  static await(connection: UpstreamConnection, clock: Clock, listener: LateListener): void {
     if (LateAnswer.#awaited >= MAX_AWAITED) return connection.abort();
-    const answer = new LateAnswer(connection, clock, onNothing);
+    const answer = new LateAnswer(connection, clock, listener);
     if (!connection.passTo(answer)) answer.#end();
   }
 
-  private constructor(connection: UpstreamConnection, clock: Clock, onNothing: () => void) {
+  private constructor(connection: UpstreamConnection, clock: Clock, listener: LateListener) {
     LateAnswer.#awaited += 1;
     this.#connection = connection;
-    this.#onNothing = onNothing;
+    this.#listener = listener;
     this.#cancel = deadline(clock, LATE_MS, () => this.#end());
   }
 
@@ -37,11 +45,12 @@ export class LateAnswer implements AttemptListener {
 
   onResponse({ outcome }: ResponseHead): void {
     this.#end();
-    if (outcome !== null) this.#onNothing();
+    if (outcome !== null) this.#listener.onNothing();
   }
 
-  onWhole(): void {
+  onWhole(head: ResponseHead, body: string): void {
     this.#end();
+    this.#listener.onWhole(head, body);
   }
 
   onData(): void {}

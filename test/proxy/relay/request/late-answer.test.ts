@@ -96,3 +96,72 @@ test.each(["at once", "after its withdrawal"])(
     expect([a.received.length, b.received.length]).toEqual([2, 1]);
   },
 );
+
+/** Sends a request to host-a, and withdraws it while no host serves. */
+async function withdrawn(): Promise<{ sent: ReturnType<typeof send>; first: ServerResponse }> {
+  plane.routeTo(plane.a, 1);
+  const arrived = kept(plane.a);
+  const sent = send(plane.address, { method: "POST" }, "x");
+  const first = await arrived;
+  plane.plane.setRoute(MAIN, null);
+  plane.plane.abandon(MAIN, plane.a.id, 1);
+  return { sent, first };
+}
+
+/** Resolves when the proxy has read the response, because it then closes the connection. */
+async function answerLate(response: ServerResponse, status: number): Promise<void> {
+  const { socket } = response;
+  response.statusCode = status;
+  response.end("late");
+  await until(() => socket?.destroyed === true);
+}
+
+test("a request that waits gets the response of the host from which it was withdrawn, and goes to no other", async () => {
+  const { sent, first } = await withdrawn();
+  first.end("late");
+  expect(await sent).toMatchObject({ status: 200, body: "late" });
+  expect(plane.plane.parked(MAIN).requests).toBe(0);
+});
+
+test.each(["at once", "after its withdrawal"])(
+  "a late response reaches the client if the next attempt is refused %s",
+  async (when) => {
+    const { sent, first } = await withdrawn();
+    const second = kept(plane.a);
+    plane.routeTo(plane.a, 1);
+    const response = await second;
+    await answerLate(first, 200);
+    plane.plane.setRoute(MAIN, null);
+    if (when !== "at once") plane.plane.abandon(MAIN, plane.a.id, 1);
+    refuse(response);
+    expect(await sent).toMatchObject({ status: 200, body: "late" });
+  },
+);
+
+test("a late response gives way to the response of a later attempt, which may have written more", async () => {
+  const { sent, first } = await withdrawn();
+  const second = kept(plane.b);
+  plane.routeTo(plane.b, 2);
+  const response = await second;
+  await answerLate(first, 409);
+  response.end("written");
+  expect(await sent).toMatchObject({ status: 200, body: "written" });
+});
+
+test("a late response does not reach the client if a later attempt may have been executed", async () => {
+  const { sent, first } = await withdrawn();
+  const second = kept(plane.b);
+  plane.routeTo(plane.b, 2);
+  const response = await second;
+  await answerLate(first, 409);
+  response.socket?.resetAndDestroy();
+  expect(codeOf(await sent)).toBe("HS_REQUEST_POISON");
+});
+
+test("a late failure of the application leaves the request to the next host", async () => {
+  const { sent, first } = await withdrawn();
+  await answerLate(first, 500);
+  plane.b.script = (_, response) => void response.end("done");
+  plane.routeTo(plane.b, 2);
+  expect(await sent).toMatchObject({ status: 200, body: "done" });
+});
