@@ -4,6 +4,7 @@ import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import {
   diskWaitsOf,
+  listensAt,
   onlyProcessWith,
   ownersOf,
   readListeners,
@@ -19,11 +20,11 @@ export function readMachine(
 ): MachineFacts {
   const listeners = readListeners();
   const nodes = [
-    ...config.hosts.map(({ id, control }) => ({ id, port: control.port })),
-    ...config.proxies.map(({ id, gossip }) => ({ id, port: gossip.port })),
+    ...config.hosts.map(({ id, control }) => ({ id, address: control })),
+    ...config.proxies.map(({ id, gossip }) => ({ id, address: gossip })),
   ].filter(({ id }) => own.has(id));
-  const found = nodes.flatMap(({ id, port }) => {
-    const listener = listeners.find((one) => one.port === port);
+  const found = nodes.flatMap(({ id, address }) => {
+    const listener = listeners.find((one) => listensAt(one, address));
     return listener === undefined ? [] : [{ node: id, ...listener }];
   });
   const owners = ownersOf(new Set(found.flatMap(({ node, inode }) => (silent.has(node) ? [inode] : []))));

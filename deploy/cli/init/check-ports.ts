@@ -24,7 +24,7 @@ export async function checkPorts(config: Pick<Config, "hosts" | "proxies">, advi
   const [first] = taken;
   if (first === undefined) return;
   // One is enough to recognise the program, which may be another cluster.
-  const holder = first.reason === LISTENS ? holderOf(first.address.port) : null;
+  const holder = first.reason === LISTENS ? holderOf(first.address) : null;
   const reasons = new Set(
     taken.map(({ reason }) => (holder === null ? reason : reason.replace(LISTENS, () => `${holder} listens there`))),
   );

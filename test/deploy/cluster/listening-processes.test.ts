@@ -1,6 +1,8 @@
 /** How commands find a node whose sockets Linux hides from them. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { createServer, type AddressInfo } from "node:net";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import {
@@ -35,6 +37,29 @@ test.skipIf(process.platform !== "linux")("a process is found by its words only 
   expect(onlyProcessWith(words, uid)).toBeNull();
 });
 
+const hasIPv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === "::1"));
+
+test.skipIf(process.platform !== "linux").for([
+  ["127.0.0.2", "127.0.0.1", false],
+  ["127.0.0.2", "127.0.0.2", true],
+  ["127.0.0.2", "0.0.0.0", true],
+  ["0.0.0.0", "127.0.0.1", true],
+  ["127.0.0.1", "localhost", true],
+  ["127.0.0.2", "machine-1.example", true],
+  ["::1", "0:0:0:0:0:0:0:1", true],
+  ["::1", "127.0.0.1", false],
+  ["::", "127.0.0.1", true],
+] as const)(
+  "a process that listens at %s is found at the same port of %s: %s",
+  async ([bound, host, isFound], { skip }) => {
+    skip(bound.includes(":") && !hasIPv6);
+    await using server = createServer().listen(0, bound);
+    await once(server, "listening");
+    const { port } = server.address() as AddressInfo;
+    expect(processAt([{ host, port }])?.pid === process.pid).toBe(isFound);
+  },
+);
+
 /**
  * Looks like a host that was killed while its disk hangs: the main thread has ended, and another one is in state D. That
  * needs no disk here, because posix_spawn waits in this state while its child opens a pipe that has no writer.
@@ -61,7 +86,7 @@ test.skipIf(!canLook)("a process that cannot end is found by its port, and seen 
   onTestFinished(() => void process.kill(-pid, "SIGKILL"));
   const port = Number(String(await once(child.stdout, "data")));
   await until(() => stateOf(pid) === "Z" && diskWaitsOf(pid).length > 0);
-  await until(() => processAt([port])?.pid === pid);
+  await until(() => processAt([{ host: "127.0.0.1", port }])?.pid === pid);
   const processes = [pid, (await started())!].map((one) => ({ node: "host-a", uid: 0, pid: one, state: stateOf(one) }));
   const seen = await withDiskWaits({ processes, load: 0, cores: 1 }, systemClock);
   expect(seen.processes.map(({ waitsForDisk }) => waitsForDisk)).toEqual([true, undefined]);

@@ -2,10 +2,12 @@
  * Finds the processes that listen on this machine, as Linux shows them. Other systems, and processes of other users for
  * anybody but root, show less. Nothing here throws, because a process may end at any moment.
  */
+import { isIP, isIPv6, SocketAddress } from "node:net";
+import { endianness } from "node:os";
 import { linesIn, linkOf, namesIn } from "../../../../shared/local-files.ts";
+import { isLoopback, isWildcard, type Address } from "../../../../shared/net/address.ts";
 
-export interface Listener {
-  readonly port: number;
+export interface Listener extends Address {
   readonly uid: number;
   /** Of its socket. */
   readonly inode: string;
@@ -28,7 +30,26 @@ export const readListeners = (): readonly Listener[] =>
 function listenerIn(line: string): readonly Listener[] {
   const [, local = "", , state, , , , uid, , inode] = line.trim().split(/\s+/);
   if (state !== LISTENING || inode === undefined) return [];
-  return [{ port: Number.parseInt(local.slice(local.lastIndexOf(":") + 1), 16), uid: Number(uid), inode }];
+  const [host = "", port = ""] = local.split(":");
+  return [{ host: hostIn(host), port: Number.parseInt(port, 16), uid: Number(uid), inode }];
+}
+
+/** Linux shows an address as words of 32 bits, in the byte order of the machine. */
+function hostIn(hex: string): string {
+  const bytes = Buffer.from(hex, "hex");
+  if (endianness() === "LE") bytes.swap32();
+  return bytes.length === 4 ? bytes.join(".") : canonical(bytes.toString("hex").replaceAll(/(.{4})(?=.)/g, "$1:"));
+}
+
+const canonical = (host: string): string =>
+  isIPv6(host) ? new SocketAddress({ address: host, family: "ipv6" }).address : host;
+
+/** Returns whether the listener may occupy the address. A name other than `localhost` may stand for any address. */
+export function listensAt(listener: Listener, address: Address): boolean {
+  if (listener.port !== address.port) return false;
+  if (isWildcard(listener) || isWildcard(address)) return true;
+  if (isIP(address.host) !== 0) return listener.host === canonical(address.host);
+  return !isLoopback(address.host) || isLoopback(listener.host);
 }
 
 /** Returns the process that has each of these sockets open. It takes a look at all processes. */
@@ -45,18 +66,18 @@ export function ownersOf(inodes: ReadonlySet<string>): ReadonlyMap<string, numbe
   return owners;
 }
 
-/** Returns the process that listens on a port, such as `process 4711 (nginx: master process)`; `null`: it is not to be seen. */
-export function holderOf(port: number): string | null {
-  const found = processAt([port]);
+/** Returns the process that listens at an address, such as `process 4711 (nginx: master process)`; `null`: it is not to be seen. */
+export function holderOf(address: Address): string | null {
+  const found = processAt([address]);
   return (
     found &&
     `process ${found.pid} (${found.words.join(" ").slice(0, MAX_COMMAND) || "it is ending, and may wait for a disk"})`
   );
 }
 
-/** Returns a process that listens on one of the ports; `null`: none is to be seen. */
-export function processAt(ports: readonly number[]): ListeningProcess | null {
-  const listeners = readListeners().filter(({ port }) => ports.includes(port));
+/** Returns a process that listens at one of the addresses; `null`: none is to be seen. */
+export function processAt(addresses: readonly Address[]): ListeningProcess | null {
+  const listeners = readListeners().filter((listener) => addresses.some((address) => listensAt(listener, address)));
   const owners = ownersOf(new Set(listeners.map(({ inode }) => inode)));
   for (const { port, inode } of listeners) {
     const pid = owners.get(inode);

@@ -16,7 +16,7 @@ import { processAt } from "./listening-processes.ts";
 export function refuseOtherCluster(config: Config, env: Env): void {
   const addresses = config.hosts.map(({ control }) => control);
   if (!addresses.every(({ host }) => isLoopback(host))) return;
-  const found = processAt(addresses.map(({ port }) => port));
+  const found = processAt(addresses);
   if (found === null || !found.words.includes("--config")) return;
   const { pid, port, words } = found;
   const file = resolve(linkOf(`/proc/${pid}/cwd`) ?? "/", words[words.indexOf("--config") + 1] ?? "");
