@@ -38,6 +38,9 @@ export interface StoreOptions {
   readonly signal?: AbortSignal;
 }
 
+/** A text is stored as UTF-8. */
+type FileSource = AsyncIterable<Uint8Array | string> | ArrayBufferView | ArrayBufferLike | Blob | string;
+
 /** A range of bytes; `end` is exclusive. */
 export interface ByteRange {
   readonly start: number;
@@ -55,7 +58,7 @@ export interface Files {
    * On an error nothing stays. @throws {HotspareError} HS_FILE_TOO_LARGE, HS_VAULT_FULL, HS_VAULT_IO; or the error of
    * `source`
    */
-  store(source: AsyncIterable<Uint8Array> | Uint8Array | string, options?: StoreOptions): Promise<StoredContent>;
+  store(source: FileSource, options?: StoreOptions): Promise<StoredContent>;
 
   /**
    * Creates or replaces the entry at `place`. Call it inside `pool.write`. @throws {HotspareError} HS_FILE_EXPIRED if

@@ -1,9 +1,11 @@
 /** Checks what an application passes to `pool.files`. Node.js runs it without a check of its types. */
 import { isThenable } from "../store/scoped-db.ts";
 import { Readable } from "node:stream";
-import { HotspareError, isHotspareError } from "../../shared/errors.ts";
+import { inspect } from "node:util";
+import { isHotspareError } from "../../shared/errors.ts";
 import { noteHandedOver, traceCall } from "../../shared/runtime/application-place.ts";
-import type { Files } from "./files.ts";
+import { bytesOf, misuse } from "./files/file-source.ts";
+import type { Files, StoreOptions } from "./files.ts";
 import type { Uploads } from "./uploads.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";
 import type { UnnamedFiles } from "./calls/unnamed-files.ts";
@@ -21,10 +23,10 @@ export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFil
     };
   const { uploads } = files;
   const append = checked("uploads.append", async (...[id, source, ...rest]: Parameters<Uploads["append"]>) =>
-    uploads.append(id, streamOf(source), ...rest),
+    uploads.append(id, bytesOf(source), ...rest),
   );
   const store = checked("store", async (...[source, options]: Parameters<Files["store"]>) =>
-    files.store(streamOf(source), options),
+    files.store(bytesOf(source), checkedOptions(options)),
   );
   const trackedStore: Files["store"] = (...call) => {
     unnamed.stored(PoolCalls.present, traceCall(trackedStore));
@@ -81,35 +83,11 @@ async function* handingOver(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Ui
   }
 }
 
-/** Bytes, a text and a stream that was read before would all be stored as an empty file. */
-function streamOf(source: AsyncIterable<Uint8Array> | Uint8Array | string): AsyncIterable<Uint8Array> {
-  if (typeof source === "string" || source instanceof Uint8Array) return Readable.from([Buffer.from(source)]);
-  const given: unknown = source;
-  if (typeof given !== "object" || given === null || !(Symbol.asyncIterator in given || Symbol.iterator in given))
-    throw misuse("a file must be a stream, bytes or a text, such as `part.file` or `blob.stream()`");
-  if (given instanceof Readable && given.readableDidRead && (given.readableEnded || given.listenerCount("data") > 0))
-    throw misuse(
-      "this stream was read before, as by `part.toBuffer()` or the parser of its content type. Pass those bytes. To store without that copy, pass an unread `part.file`, or register a parser that leaves the body alone",
-    );
-  if ("truncated" in given) return whole(source, given);
-  // Such as the lines of a table.
-  const isOfTexts = given instanceof Readable && given.readableObjectMode;
-  return isOfTexts ? given.map((piece: unknown) => (typeof piece === "string" ? Buffer.from(piece) : piece)) : source;
-}
-
-/** A parser of forms ends a file at its limit like a complete one, and only marks the stream. */
-async function* whole(
-  source: AsyncIterable<Uint8Array>,
-  mark: { readonly truncated: unknown },
-): AsyncIterable<Uint8Array> {
-  let accepted = 0;
-  for await (const piece of source) {
-    accepted += piece.byteLength;
-    yield piece;
-  }
-  if (mark.truncated !== true) return;
-  const message = `The file is too large. The limit is ${accepted} bytes: the parser of the form sets it, as \`limits.fileSize\``;
-  throw new HotspareError("HS_FILE_TOO_LARGE", { accepted }, { message });
+/** A limit such as "10mb" would be none. */
+function checkedOptions(options: StoreOptions | undefined): StoreOptions | undefined {
+  const limit: unknown = options?.maxBytes;
+  if (limit === undefined || !Number.isNaN(Number(limit))) return options;
+  throw misuse(`pool.files.store needs a number of bytes as maxBytes, and got ${inspect(limit)}`);
 }
 
 /** SQLite's error would speak of a statement that the application never wrote. */
@@ -151,8 +129,6 @@ function checkRead(file: unknown, range: unknown): void {
       "pool.files.read needs a range as { start, end }, with the end exclusive; for the rest pass file.bytes",
     );
 }
-
-const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MISUSE", { reason });
 
 /**
  * Refuses promises where a function of the pool takes values. JavaScript would find no properties in them, and blame

@@ -660,7 +660,7 @@ export default (async (app, options) => {
       pool.write(null, (db, commit) => pool.files.put(db, commit, place as never, stored as never));
     const place = { folder: "f", path: "p", type: "text/plain" };
     const wrong = [
-      pool.files.store(new Blob([]) as never),
+      pool.files.store({ filename: "a.txt" } as never),
       put({ ...place, path: 7 }, content),
       put(place, Buffer.from("x")),
     ];
