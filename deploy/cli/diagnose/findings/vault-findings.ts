@@ -357,4 +357,4 @@ const MADE_BELOW =
   ". If init ran before the share was mounted, the vault lies below the mount on that machine: stop the hosts, and move its files into the share";
 
 const BUCKET_CURE =
-  "if the store does not answer, bring it or the network back. Otherwise repair what the store has answered: put valid credentials where vault.s3.credentials or the environment names them, or raise the quota. Hosts read a credentials file again within seconds";
+  "if the store does not answer, bring it or the network back. Otherwise repair what the store has answered: put valid credentials where vault.s3.credentials or the environment names them, or give a full store more room or a higher quota. Hosts read a credentials file again within seconds";
