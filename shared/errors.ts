@@ -167,7 +167,7 @@ export const ERRORS = {
     "final",
   ),
   HS_WRITE_DENIED: row("A statement in write or read was rejected: {reason}", 500, "final"),
-  HS_WRITE_MISUSE: row("Wrong use of pool.write or pool.read: {reason}", 500, "final"),
+  HS_WRITE_MISUSE: row("Wrong use of the pool: {reason}", 500, "final"),
   HS_WRITE_TOO_LARGE: row("The write is too large: {found} bytes, the limit is {accepted}", 413, "final"),
   HS_WRITE_OVERLOAD: row("Too many writes are waiting. The limit is {accepted}. Try again later", 503, "retry"),
   HS_SCHEMA_REFUSED: row("Cannot apply the schema entry {id}: {reason}", 500, "final", 78),

@@ -155,12 +155,12 @@ export class AppPool implements Pool {
     const given = typeof nameOrRun === "function" ? nameOrRun : namedRun;
     if (typeof given !== "function") throw misuse(needsFunction("write"));
     if (typeof nameOrRun === "function" && typeof namedRun === "function")
-      throw misuse("it takes one function. Put all statements into it, so that they commit together");
+      throw misuse("pool.write takes one function. Put all statements into it, so that they commit together");
     // With the two swapped, the name would be a key, and each later request would get the result of the first.
     if (typeof nameOrRun === "object" && nameOrRun !== null) throw misuse(REQUEST_FIRST);
     // Without its name, each write of a loop would count as a repetition of the first.
     if (typeof nameOrRun === "number" || typeof nameOrRun === "bigint")
-      throw misuse("a name is a text: pass String(id)");
+      throw misuse("the name of a write is a text: pass String(id)");
     const scope = typeof from === "object" && from !== null ? this.scopeOf(from) : null;
     const run = this.#checked(given, {
       isWrite: true,
@@ -286,9 +286,12 @@ export class AppPool implements Pool {
 
   #requireScope(request: FastifyRequest | undefined): RequestScope {
     if (request === undefined)
-      throw misuse("the first argument must be a request of this server, or a string such as a key. It is undefined");
+      throw misuse(
+        "the first argument of a write or read must be a request of this server, or a string such as a key. It is undefined",
+      );
     const scope = this.scopeOf(request);
-    if (scope === null) throw misuse("the first argument must be a request of this server or a string");
+    if (scope === null)
+      throw misuse("the first argument of a write or read must be a request of this server or a string");
     return scope;
   }
 
@@ -313,7 +316,7 @@ export class AppPool implements Pool {
 async function afterOuter(outer: DbUse): Promise<void> {
   await Promise.resolve();
   if (outer.isDone !== true)
-    throw misuse("it was called inside another write, which has failed. Pass `db` to the helper");
+    throw misuse("pool.write was called inside another write, which has failed. Pass `db` to the helper");
 }
 
 function textKey(text: string, name: string | null): IdempotencyKey {
@@ -329,7 +332,7 @@ function namedConsistency(name: "linearizable" | "local"): Consistency {
 }
 
 const needsFunction = (call: string): string =>
-  `it needs a function after its first argument, as in pool.${call}(request, (db) => …)`;
+  `the call needs a function after its first argument, as in pool.${call}(request, (db) => …)`;
 
 const REQUEST_FIRST = 'the request comes first and a name is a text, as in pool.write(request, "name", (db) => …)';
 

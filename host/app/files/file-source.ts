@@ -8,8 +8,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 
 type Pieces = AsyncIterable<unknown> | Iterable<unknown>;
 
-export const misuse = (reason: string): HotspareError =>
-  new HotspareError("HS_WRITE_MISUSE", { reason }, { message: `Wrong use of pool.files: ${reason}` });
+export const misuse = (reason: string): HotspareError => new HotspareError("HS_WRITE_MISUSE", { reason });
 
 const READ_BEFORE =
   "this stream was read before, as by `part.toBuffer()`, a hash or the parser of its content type. Pass those bytes. To store without that copy, pass an unread `part.file`, or register a parser that leaves the body alone";

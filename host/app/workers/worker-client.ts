@@ -172,7 +172,7 @@ export class WorkerClient implements WorkerPool {
   async #call<Value>(call: WorkerCall): Promise<Value> {
     const found = call.queries.length;
     if (found === 0 || found > MAX_QUERIES)
-      throw misuse(`it has ${found} statements; accepted are 1 to ${MAX_QUERIES}`);
+      throw misuse(`the call has ${found} statements; accepted are 1 to ${MAX_QUERIES}`);
     this.check(call.queries);
     // This process rebuilds the host's errors from messages, so their stacks lack the application's line.
     const trace = new Error("call");

@@ -305,7 +305,7 @@ it("the calls of a listener do not belong to the request whose commit it hears o
 
 it.each([
   ["whose request and name are swapped", "/swapped", "500", "the request comes first"],
-  ["with two functions", "/two-functions", "500", "it takes one function"],
+  ["with two functions", "/two-functions", "500", "pool.write takes one function"],
   ["that returns too much", "/long-result", "413", "Return less"],
 ])("a write %s fails, and the log says what to change", async (_, path, status, advice) => {
   expect(await post(path)).toBe(status);
@@ -458,7 +458,7 @@ it("the log names a write that a hook makes with a request after its answer", as
 it("an unknown event and a missing first argument are named", async () => {
   expect(await (await fetch(`${careless.address}/wrong-calls`, { method: "POST" })).json()).toEqual([
     expect.stringMatching(/pool.on knows .*primary.*, and no "leader"/),
-    expect.stringContaining("the first argument must be"),
+    expect.stringContaining("the first argument of a write or read must be"),
   ]);
 });
 
@@ -512,7 +512,7 @@ it.each([
   ["POST", "/put", "pool.files.put", "pool.files.put got a promise. Is an `await` missing?"],
   ["GET", "/no-folder", "pool.files.find", "needs a place as { folder, path }"],
   ["GET", "/number", "pool.files.find", "needs a text as path, and got number"],
-  ["POST", "/number-name", "pool.write", "a name is a text: pass String(id)"],
+  ["POST", "/number-name", "pool.write", "the name of a write is a text: pass String(id)"],
   ["GET", "/half-range", "pool.files.read", "needs a range as { start, end }"],
   ["GET", "/file", "pool.files.read", "pool.files.read got a promise. Is an `await` missing?"],
 ])("the log names the line of a mistake in %s %s, and what to do", async (method, path, call, advice) => {

@@ -111,7 +111,7 @@ it("a worker gets the same answers from the pool as the application, exactly onc
     expect.stringMatching(/^HS_WRITE_DENIED: /),
     [[{ id: 1, price: 10 }], [{ big: "1152921504606846976n", bytes: { 0: 0, 1: 255 } }]],
     expect.stringMatching(/^HS_WRITE_MISUSE: .*more than 8 MiB of rows/),
-    expect.stringMatching(/^HS_WRITE_MISUSE: .*it has 0 statements/),
+    expect.stringMatching(/^HS_WRITE_MISUSE: .*the call has 0 statements/),
     200,
     expect.stringMatching(/^HS_WRITE_MISUSE: .*two loops/),
   ]);
