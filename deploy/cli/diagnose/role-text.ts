@@ -5,7 +5,7 @@ import type { HostStatus, PoolStatus } from "../../../proxy/status/status-view.t
 const MAX_NAMES = 3;
 
 type Placed = Pick<HostStatus, "id" | "role" | "roles" | "offline">;
-type Decided = Pick<PoolStatus, "id" | "primary" | "exported" | "alone">;
+type Decided = Pick<PoolStatus, "id" | "primary" | "exported" | "alone" | "onlyAt">;
 
 /** Returns `null` if the host has not reported. An older proxy reports only the role in the first pool. */
 export function roleText(host: Placed, pools: readonly Decided[], hasOtherConfig: boolean): string | null {
@@ -14,7 +14,9 @@ export function roleText(host: Placed, pools: readonly Decided[], hasOtherConfig
   if (roles === undefined || offline !== null) return text;
   // A host reports a pool only when it begins to open it. Somebody who restarts one host after the other waits for the last one.
   const closed = pools.filter((pool) => !Object.hasOwn(roles, pool.id) && !isKeptOut(pool));
-  const state = hasOtherConfig ? "not open, or not in its configuration" : "not open yet";
+  // A pool that only some proxies have may be missing in the file of this command, too.
+  const mayLack = hasOtherConfig || closed.some(({ onlyAt }) => onlyAt !== undefined);
+  const state = mayLack ? "not open, or not in its configuration" : "not open yet";
   if (closed.length === 0) return text;
   return `${text === null ? "" : `${text}; `}${closed.length} of ${pools.length} pools ${state}`;
 }

@@ -712,6 +712,15 @@ describe("status", () => {
     expect(out).toMatch(/ 1 of 1 pools not open, or not in its configuration .* another configuration/);
   });
 
+  test("does not promise that a host will open a pool that only one proxy still has", async () => {
+    const { hosts, pools } = view() as { readonly hosts: readonly object[]; readonly pools: readonly object[] };
+    const own = [{ ...hosts[0], role: "standby", roles: { main: "standby" }, configHash: null }];
+    const more = [...pools, { ...pools[0], id: "removed" }];
+    const proxies = [await proxy({}, { hosts: own, pools: more }), await proxy({}, { hosts: own })];
+    const { out } = await status(configOf(proxies, [1]));
+    expect(out).toMatch(/^host-1 +up +standby; 1 of 2 pools not open, or not in its configuration /m);
+  });
+
   test("does not take an address that moves between two answers for one with two holders", async () => {
     const heldBy = (self: string, holder: string): object =>
       view({}, { self, addresses: [{ ip: "10.0.0.9/24", on: "eth0", pool: null, holder, problem: null }] });
