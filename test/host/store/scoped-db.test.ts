@@ -178,6 +178,12 @@ describe("a statement", () => {
     expect(valueOf(only("select ?1 as v", { "?1": 7 }))).toEqual({ v: 7 });
   });
 
+  it("names the commit if a function takes its second argument for a value of its own", () => {
+    const run = (db: Db, email?: unknown): unknown => db.prepare("select ?, ?").get(email as never, "n");
+    const { message } = errorOf(replicas.write(run));
+    expect(message).toContain("Value 1 of an SQL statement is the commit");
+  });
+
   it("refuses an object with numbers as keys before further values, which would move to the places before their own", () => {
     const selected = (...values: readonly unknown[]): ReturnType<typeof replicas.write> =>
       replicas.write((db) => db.prepare("select ?1 as cart, ?2 as name, ?3 as town").get(...(values as never[])));
