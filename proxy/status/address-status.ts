@@ -6,6 +6,7 @@ import type { Member } from "../core/addresses/choose-holders.ts";
 import type { HolderRules, HolderState, SharedAddress } from "../core/addresses/holder-state.ts";
 import { missedBeats, unableFor } from "../core/addresses/explain-holders.ts";
 import { isCutOff, membersOf, proxyAt } from "../core/addresses/step-holders.ts";
+import { witnessedHolder } from "../core/addresses/witnesses.ts";
 import type { AddressStatus as ToldAddress } from "./status-view.ts";
 
 /** Proxies of this version say whether there is a rival. */
@@ -26,7 +27,8 @@ export function addressStatuses(
 ): readonly AddressStatus[] {
   const isAlone = isCutOff(state, nowMs, rules);
   return addresses.map(({ ip, on, pool }) => {
-    const [address, holder] = [bareIp(ip), holders.get(bareIp(ip)) ?? null];
+    const address = bareIp(ip);
+    const holder = holders.get(address) ?? witnessedHolder(state, address);
     // When all proxies start, several may ask for an address. A late one then hears the machine of the first.
     const isAnswer = holder !== null && holder !== rules.self && isTaken(states.get(address));
     const told = isAnswer ? null : (unheardHolder(states.get(address), state) ?? problemOf(states, address, on));

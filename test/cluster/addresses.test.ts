@@ -210,6 +210,7 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     await until(() => !cluster.isReady(lost), { everyMs: 100 });
     await cluster.written(500);
     expect(cluster.log("proxy", lost).slice(before)).not.toContain(`proxy-${lost} has the address`);
+    expect(cluster.log("proxy", lost).slice(before)).not.toContain("no proxy has the address");
     expect([(await cluster.figures("check")).setbacks, cluster.machinesWith()]).toEqual([{}, [holder]]);
   });
 

@@ -2,6 +2,7 @@
  * Proxies tell one another of the holders that they hear. So one that has lost only its link to a holder leaves the address
  * where it is. Pure.
  */
+import type { NodeId } from "../../../shared/ids.ts";
 import {
   BEAT_MS,
   MAX_SILENT_MS,
@@ -40,6 +41,14 @@ export function isWitnessed({ peers, witnessedMs, seenMs }: HolderState, address
     ({ heardMs, report }) => seenMs - heardMs <= FRESH_MS && report.witnessed?.includes(address),
   );
   return isTold || (isLink && holders.length > 0 && seenMs - lastMs <= MAX_SILENT_MS);
+}
+
+/** Returns the proxy with the newest claim, if another proxy still hears a holder; `null`: none. Call it if this one hears none. */
+export function witnessedHolder(state: HolderState, address: string): NodeId | null {
+  const isNewest = (claim: AddressClaim): boolean =>
+    claim.address === address && claim.term === state.terms.get(address);
+  const [holder = null] = [...state.peers].find(([, { report }]) => report.claims.some(isNewest)) ?? [];
+  return isWitnessed(state, address) ? holder : null;
 }
 
 /** Returns the highest term of each address whose holder this proxy does not hear. The next claim must exceed it. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { newHolderState } from "../../../proxy/core/addresses/holder-state.ts";
+import { BEAT_MS, newHolderState } from "../../../proxy/core/addresses/holder-state.ts";
 import { stepHolders } from "../../../proxy/core/addresses/step-holders.ts";
 import type { NodeId } from "../../../shared/ids.ts";
 import { addressStatuses, isUsable, problemOf, rivalOf } from "../../../proxy/status/address-status.ts";
@@ -46,3 +46,22 @@ it.each([
   const [status] = addressStatuses([{ ip: IP, on: "eth0", move: null, pool: null }], known, nowMs);
   expect(status?.rival).toBe(isRival ? "02:01" : null);
 });
+
+it.each([
+  ["one does", { witnessed: [IP] }, "proxy-1"],
+  ["none does", {}, null],
+])(
+  "a proxy that has lost its link to the holder of an address names it only if another one hears it: %s",
+  (_, told, holder) => {
+    const [lost, self, other] = ["proxy-1", "proxy-2", "proxy-3"] as [NodeId, NodeId, NodeId];
+    const rules = { self, proxies: [lost, self, other], addresses: [IP] };
+    const well = { ready: true, routed: true, leaving: false, shares: [], able: [IP], claims: [] };
+    const claiming = { ...well, claims: [{ address: IP, term: 1 }] };
+    let state = stepHolders(newHolderState(0), { type: "beat", from: lost, report: claiming }, 0, rules);
+    for (let nowMs = 0; nowMs <= 10_000; nowMs += BEAT_MS)
+      state = stepHolders(state, { type: "beat", from: other, report: { ...well, ...told } }, nowMs, rules);
+    const known = { states: new Map([[IP, "free"]]), holders: new Map(), state, rules };
+    const [status] = addressStatuses([{ ip: IP, on: "eth0", move: null, pool: null }], known, 10_000);
+    expect(status?.holder).toBe(holder);
+  },
+);
