@@ -23,6 +23,9 @@ import { applicationFiles } from "../../../shared/runtime/application-files.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 import { NO_SCHEMA } from "../../store/schema/schema-entries.ts";
 
+/** What SQLite, jobs and files say then. */
+const LACKS_TABLES = /^no such table: \S+$|(?:Add jobTables to its|add `fileTables` to the application's) schema$/;
+
 export const SLIP_FAILED = "an await or a catch is missing: a call failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
 export const SLIP_UNUSED = "an application did not await a call of the pool, and sent its answer without the result";
@@ -99,7 +102,7 @@ export class SlipLog {
 
   /** The author of an application without a schema sees the `create table`, and misses that `export` is absent. */
   explain(error: unknown): void {
-    if (!this.#hasSchema && error instanceof Error && /^no such table: \S+$/.test(error.message))
+    if (!this.#hasSchema && error instanceof Error && LACKS_TABLES.test(error.message))
       error.message += `. The application ${NO_SCHEMA}`;
   }
 

@@ -103,7 +103,7 @@ async function run({
   } catch (error) {
     if (!reasonOf(error).endsWith(NO_JOB_TABLES)) throw error;
     // No line of code is to blame, so a stack would only hide the advice.
-    console.error(`Error: the worker ${module} runs jobs, but ${NO_JOB_TABLES}`);
+    console.error(`Error: the worker ${module} runs jobs, but ${NO_JOB_TABLES}, and export that schema`);
     process.exit(1);
   }
   // Other workers may leave the jobs to the first one.

@@ -8,9 +8,11 @@ import Fastify, { type FastifyError } from "fastify";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, it, onTestFinished } from "vitest";
 import { AppServer } from "../../../host/app/app-server.ts";
+import { NO_JOB_TABLES } from "../../../host/app/jobs/tables/job-tables.ts";
+import { wrongJob } from "../../../host/app/jobs/wrong-job.ts";
+import type { Pool } from "../../../host/app/pool.ts";
 import { SlipLog } from "../../../host/app/calls/slip-log.ts";
 import type { App } from "../../../host/app/app.ts";
-import type { Pool } from "../../../host/app/pool.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
@@ -191,6 +193,18 @@ it("the log says that an application without a schema lacks the export, if a tab
   await own.close();
   expect(JSON.stringify(lines)).toContain("no such table: note. The application exports no schema");
   expect(JSON.stringify(lines)).toContain("`module.exports.schema` below `module.exports = app`");
+});
+
+it.each<[string, (pool: Pool) => unknown]>([
+  ["files", (pool) => pool.files],
+  ["jobs", () => Promise.reject(wrongJob("mail", NO_JOB_TABLES))],
+])("the log says that an application without a schema lacks the export, if it uses %s", async (_, use) => {
+  const register: App = async (app, { pool }) => void app.get("/", async () => await use(pool));
+  const app = { name: "test", register, schema: [] };
+  const own = await AppServer.create({ access: new FakePoolAccess(), app, clock: systemClock, log });
+  await own.fastify.inject("/");
+  await own.close();
+  expect(JSON.stringify(lines)).toContain("schema. The application exports no schema");
 });
 
 it("an async listener that fails is logged, and ends no host", async () => {
