@@ -4,7 +4,7 @@ import { Readable } from "node:stream";
 import { inspect } from "node:util";
 import { isHotspareError } from "../../shared/errors.ts";
 import { noteHandedOver, traceCall } from "../../shared/runtime/application-place.ts";
-import { bytesOf, misuse } from "./files/file-source.ts";
+import { bytesOf, misuse } from "./body/file-source.ts";
 import type { Files, StoreOptions } from "./files.ts";
 import type { Uploads } from "./uploads.ts";
 import { PoolCalls } from "./calls/pool-calls.ts";

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { Readable } from "node:stream";
 import { buffer, text } from "node:stream/consumers";
 import { expect, test } from "vitest";
-import { bytesOf } from "../../../../host/app/files/file-source.ts";
+import { bytesOf } from "../../../../host/app/body/file-source.ts";
 
 const HI = [104, 105];
 const ROWS = [{ id: 1 }, { id: 2 }];
