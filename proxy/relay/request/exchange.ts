@@ -18,21 +18,18 @@ import { accessOf } from "./access-entry.ts";
 import { beginResponse, ResponseDelivery } from "./response-delivery.ts";
 import { EMPTY_BODY, ReplayBuffer } from "../upstream/replay-buffer.ts";
 import type { Client } from "./client.ts";
-import { LATE_MS, LateAnswer } from "./late-answer.ts";
+import { LATE_MS } from "./late-answer.ts";
 import { LateResponse } from "./late-response.ts";
 import { letFinish } from "./let-finish.ts";
-import { RetryBudget, type AttemptOutcome, type Doubt } from "./retry-budget.ts";
+import { RetryBudget, type AttemptOutcome } from "./retry-budget.ts";
 import { REJECT_CODES, type OpenRoute, type RejectReason, type ParkedRequest } from "./park-requests.ts";
 import { parkedLine } from "./forwarded-head.ts";
 import { outgoingRequest } from "./upstream-request.ts";
 import type { InFlightRequest } from "./in-flight-requests.ts";
 import type { Addressed, FailedRequest, PoolRelay } from "./pool-relay.ts";
-import { errorResponse } from "./problem-response.ts";
 import type { AttemptListener, UpstreamConnection } from "../upstream/upstream-connection.ts";
 import { ParkTimer } from "./park-timer.ts";
 
-/** Approximate size of a parked request's head. The kept bodies have a budget of their own, of the same size. */
-const PARKED_BYTES = 1024;
 /** With an outcome: this connection leads to other pools of the host. */
 const MISDIRECTED = 421;
 const PROCESSING = 102;
@@ -57,7 +54,6 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   #attempt: UpstreamConnection | null = null;
   #connection: "kept" | "fresh" = "kept";
   #attempts = 0;
-  /** `null` until an attempt may have been executed without a response. */
   #late: LateResponse | null = null;
   #route: OpenRoute | null = null;
   #lastHost: NodeId | null = null;
@@ -169,13 +165,9 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   }
 
   onWhole(head: ResponseHead, body: string): void {
-    this.#relay.answers.answered(this.#route?.host);
-    this.#relay.gate.resetBackoff();
-    this.#respondWhole(head, body);
-  }
-
-  #respondWhole(head: ResponseHead, body: string): void {
     const relay = this.#relay;
+    relay.answers.answered(this.#route?.host);
+    relay.gate.resetBackoff();
     relay.context.onUse();
     this.#receivedBytes = body.length;
     this.#attempt = null;
@@ -301,12 +293,11 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     this.#delivery = null;
     this.#receivedBytes = 0;
     const code = this.#retries.endAttempt(executed, this.#route, this.body.replayable);
-    const route = this.#route;
-    this.#route = null;
-    if (executed !== "no") (this.#late ??= new LateResponse()).mayHaveRun(this.#attempts);
+    if (executed !== "no") (this.#late ??= new LateResponse(context.clock, () => this.#onLate())).ran(this.#attempts);
     const doubt = executed === "doubted" ? this.#retries.doubt : null;
-    if (doubt !== null && attempt !== null && route !== null) this.#hearLate(attempt, route, doubt);
-    if (this.#respondLate()) return;
+    if (doubt && attempt) this.#late?.hear(attempt, this.#attempts, doubt.route, () => this.#retries.clear(doubt));
+    this.#route = this.#late?.usable?.route ?? null;
+    if (this.#late?.usable) return this.onWhole(this.#late.usable.head, this.#late.usable.body);
     if (code !== null) return this.#fail(code);
     context.metrics.replayed(config.id);
     // The routes may have changed during the attempt.
@@ -315,35 +306,14 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
     else this.#moveTo(relay);
   }
 
-  /** Listens to the attempt that was just withdrawn. */
-  #hearLate(connection: UpstreamConnection, route: OpenRoute, doubt: Doubt): void {
-    const attempt = this.#attempts;
-    const heard = (): void => {
-      if (!this.waits || !this.#late?.usable) return;
-      this.#relay.gate.leave(this);
-      this.#parkTimer.stop();
-      this.#respondLate();
-    };
-    LateAnswer.await(connection, this.#relay.context.clock, {
-      onNothing: () => {
-        this.#retries.clear(doubt);
-        this.#late?.didNotRun(attempt);
-        heard();
-      },
-      onWhole: (head, body) => {
-        this.#late?.keep({ attempt, route, head, body });
-        heard();
-      },
-    });
-  }
-
-  /** Gives the client the response to a withdrawn attempt. Returns whether there was one. Call it only between attempts. */
-  #respondLate(): boolean {
-    const response = this.#late?.usable ?? null;
-    if (response === null) return false;
+  /** The client may get the response to a withdrawn attempt. An attempt in progress must first end. */
+  #onLate(): void {
+    const response = this.#late?.usable;
+    if (!response || !this.waits) return;
+    this.#relay.gate.leave(this);
+    this.#parkTimer.stop();
     this.#route = response.route;
-    this.#respondWhole(response.head, response.body);
-    return true;
+    this.onWhole(response.head, response.body);
   }
 
   /** Only the pool that may have executed the request can tell whether it has. */
@@ -361,13 +331,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   }
 
   #park(way: "enter" | "after-failure"): void {
-    const { config, gate } = this.#relay;
-    const waitMs = config.park.waitMs - this.#parkTimer.sumMs;
-    const bytes = PARKED_BYTES + this.body.keptBytes;
     const host = way === "after-failure" ? this.#lastHost : null;
-    this.#parkTimer.start(() =>
-      host === null ? gate.enter(this, bytes, waitMs) : gate.parkAfterFailure(this, host, { bytes, waitMs }),
-    );
+    this.#parkTimer.start(() => this.#relay.park(this, this.body.keptBytes, this.#parkTimer.sumMs, host));
   }
 
   /** A response from a host that was replaced may still end, but must not hang for ever. */
@@ -390,12 +355,8 @@ export class Exchange implements ParkedRequest, InFlightRequest, AttemptListener
   }
 
   #fail(code: ErrorCode): void {
-    const { config, context } = this.#relay;
-    const effect = this.#retries.mayHaveHappened ? "possible" : "none";
-    const answer = errorResponse(code, this.#relay.detailsOf(code, this.#client.head, effect), this.#requestId);
-    if (code === "HS_REQUEST_POISON") context.onPoison(this.#naming());
+    const answer = this.#relay.fail(code, this.#client.head, this.#naming(), this.#retries);
     this.#end(answer.status);
-    context.metrics.failed(config.id, code);
     const { parkedMs } = this.#parkTimer;
     this.#client.respondLocally(answer, parkedMs === null ? "" : parkedLine(parkedMs));
   }

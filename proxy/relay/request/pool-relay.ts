@@ -12,9 +12,10 @@ import type { PoolRoute } from "../../core/proxy-event.ts";
 import type { AccessEntry } from "./access-entry.ts";
 import { AnswerWatch } from "./answer-watch.ts";
 import { InFlightRequests, type InFlightRequest } from "./in-flight-requests.ts";
-import { PoolGate } from "./park-requests.ts";
-import { noRouteDetails } from "./problem-response.ts";
+import { PoolGate, type ParkedRequest } from "./park-requests.ts";
+import { errorResponse, noRouteDetails, type LocalResponse } from "./problem-response.ts";
 import { ByteBudget } from "../upstream/byte-budget.ts";
+import type { RetryBudget } from "./retry-budget.ts";
 import type { RelayMetrics } from "./relay-metrics.ts";
 import type { UpgradeUpstream } from "../upstream/upgrade-upstream.ts";
 import type { UpstreamPool } from "../upstream/upstream-pool.ts";
@@ -67,6 +68,9 @@ export interface InvalidResponse extends FailedRequest {
   readonly reason: string;
 }
 
+/** Approximate size of a parked request's head. The kept bodies have a budget of their own, of the same size. */
+const PARKED_BYTES = 1024;
+
 export class PoolRelay {
   config: PoolConfig;
   readonly context: RelayContext;
@@ -107,6 +111,21 @@ export class PoolRelay {
     const usesDisk = hasDisk && !streamsAtOnce(head, replay.stream);
     const disk = usesDisk ? { budget: this.#diskBytes, open: openSpoolFile } : null;
     return { memoryBytes: replay.bodyBytes, memory: this.keptBytes, disk };
+  }
+
+  /** @param brokenAt the host at which its connection broke, and which must first show that it lives; `null`: none */
+  park(request: ParkedRequest, keptBytes: number, waitedMs: number, brokenAt: NodeId | null): void {
+    const [bytes, waitMs] = [PARKED_BYTES + keptBytes, this.config.park.waitMs - waitedMs];
+    if (brokenAt === null) this.gate.enter(request, bytes, waitMs);
+    else this.gate.parkAfterFailure(request, brokenAt, { bytes, waitMs });
+  }
+
+  /** Counts a failed request, and returns the response for its client. */
+  fail(code: ErrorCode, head: RequestHead, request: FailedRequest, retries: RetryBudget): LocalResponse {
+    const effect = retries.mayHaveHappened ? "possible" : "none";
+    if (code === "HS_REQUEST_POISON") this.context.onPoison(request);
+    this.context.metrics.failed(this.config.id, code);
+    return errorResponse(code, this.detailsOf(code, head, effect), request.requestId);
   }
 
   /** Returns what the client of a failed request learns. */
