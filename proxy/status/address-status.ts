@@ -28,7 +28,7 @@ export function addressStatuses(
   const isAlone = isCutOff(state, nowMs, rules);
   return addresses.map(({ ip, on, pool }) => {
     const address = bareIp(ip);
-    const holder = holders.get(address) ?? witnessedHolder(state, address);
+    const holder = holders.get(address) ?? witnessedHolder(state, address, rules);
     // When all proxies start, several may ask for an address. A late one then hears the machine of the first.
     const isAnswer = holder !== null && holder !== rules.self && isTaken(states.get(address));
     const told = isAnswer ? null : (unheardHolder(states.get(address), state) ?? problemOf(states, address, on));

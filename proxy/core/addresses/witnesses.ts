@@ -11,6 +11,7 @@ import {
   UNROUTED_MS,
   type AddressClaim,
   type HolderReport,
+  type HolderRules,
   type HolderState,
 } from "./holder-state.ts";
 
@@ -44,11 +45,23 @@ export function isWitnessed({ peers, witnessedMs, seenMs }: HolderState, address
 }
 
 /** Returns the proxy with the newest claim, if another proxy still hears a holder; `null`: none. Call it if this one hears none. */
-export function witnessedHolder(state: HolderState, address: string): NodeId | null {
+export function witnessedHolder(state: HolderState, address: string, rules: HolderRules): NodeId | null {
+  if (!isWitnessed(state, address)) return null;
   const isNewest = (claim: AddressClaim): boolean =>
     claim.address === address && claim.term === state.terms.get(address);
-  const [holder = null] = [...state.peers].find(([, { report }]) => report.claims.some(isNewest)) ?? [];
-  return isWitnessed(state, address) ? holder : null;
+  const [holder] = [...state.peers].find(([, { report }]) => report.claims.some(isNewest)) ?? [];
+  return holder ?? neverHeardHolder(state, address, rules);
+}
+
+/** A proxy that has started behind a cut link knows no claim. The holder is then one that only the witness hears. */
+function neverHeardHolder({ peers, terms }: HolderState, address: string, rules: HolderRules): NodeId | null {
+  // After a claim of its own, the witness may still speak of this proxy.
+  if ((terms.get(address) ?? 0) > 0) return null;
+  const witnesses = [...peers.values()].filter(({ report }) => report.witnessed?.includes(address));
+  const [only = null, ...more] = rules.proxies.filter(
+    (id) => id !== rules.self && !peers.has(id) && !witnesses.some(({ report }) => report.unheard?.includes(id)),
+  );
+  return more.length === 0 ? only : null;
 }
 
 /** Returns the highest term of each address whose holder this proxy does not hear. The next claim must exceed it. */

@@ -65,3 +65,19 @@ it.each([
     expect(status?.holder).toBe(holder);
   },
 );
+
+it.each([
+  ["it misses one proxy", 3, [], "proxy-1"],
+  ["it misses two, and the witness one of them", 4, ["proxy-4"], "proxy-1"],
+  ["it misses two, and the witness hears both", 4, [], null],
+])("a proxy that starts behind a cut link infers the holder from a witness: %s", (_, count, unheard, holder) => {
+  const proxies = Array.from({ length: count }, (__, at) => `proxy-${at + 1}` as NodeId);
+  const rules = { self: "proxy-2" as NodeId, proxies, addresses: [IP] };
+  const report = { ready: true, routed: true, leaving: false, shares: [], able: [IP], claims: [] };
+  const beat = { type: "beat", from: "proxy-3" as NodeId, report: { ...report, witnessed: [IP], unheard } } as const;
+  let state = newHolderState(0);
+  for (let nowMs = 0; nowMs <= 10_000; nowMs += BEAT_MS) state = stepHolders(state, beat, nowMs, rules);
+  const known = { states: new Map([[IP, "free"]]), holders: new Map(), state, rules };
+  const [status] = addressStatuses([{ ip: IP, on: "eth0", move: null, pool: null }], known, 10_000);
+  expect(status?.holder).toBe(holder);
+});
