@@ -69,7 +69,7 @@ export function refusingWrites({ pools }: JudgedView): readonly Finding[] {
 function refusingLine(pool: PoolStatus): FindingLine {
   const isFull = (pool.trouble ?? "").includes("HS_VAULT_FULL");
   const advice = isFull
-    ? "free some space in the vault; hosts then accept writes again by themselves"
+    ? "free some space in the vault, or inodes if those are lacking; hosts then accept writes again by themselves"
     : `let the host write to the place that this names; it then goes on by itself. Run hotspare switchover --pool ${pool.id} only if another host can write to that very place: otherwise reads stop, too. See docs/monitoring.md, Writes refused`;
   const follows = [isFull ? [trouble.full] : unwritablePrimary(pool)];
   return passingError(SUBJECT, `pool ${pool.id}: ${pool.trouble}`, advice, { follows });

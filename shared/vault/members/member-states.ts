@@ -95,7 +95,8 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     ...behind.map((id) => `the disk of ${id} was put back to an earlier state, as from a snapshot`),
     ...members.filter(({ id }) => full.includes(id)).map(fullText),
   ];
-  const troubled = { silent, fresh, damaged, replaced, full, isLost: votes.length < MAJORITY };
+  const room = roomCure(members.filter(({ id }) => full.includes(id)));
+  const troubled = { silent, fresh, damaged, replaced, room, isLost: votes.length < MAJORITY };
   const harm = areOutOfReach(silent)
     ? `This is only what ${here} sees. Writes wait unless the primary reaches two that vote`
     : consequence(votes.length, full.length);
@@ -109,7 +110,16 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
 const fullText = ({ id, freeBytes, fewInodes }: MemberState): string =>
   `the disk of ${id} is ${freeBytes === 0 ? "full" : "nearly full"}${fewInodes === undefined ? "" : ` (${fewInodes} inodes are free)`}`;
 
-function mendOfBehind(behind: readonly string[], { silent, fresh, replaced, full }: Troubled): string {
+/** Removing one large file gives a disk without inodes no room. */
+function roomCure(full: readonly MemberState[]): string | null {
+  if (full.length === 0) return null;
+  const disks = `on the disk of ${full.map(({ id }) => id).join(" and ")}`;
+  if (full.every(({ fewInodes }) => fewInodes === undefined)) return `free some space ${disks}`;
+  const space = full.some(({ freeBytes }) => (freeBytes ?? Infinity) < MIN_FREE.freeBytes) ? "space and " : "";
+  return `free some ${space}inodes ${disks}: delete many files there, but none of the vault`;
+}
+
+function mendOfBehind(behind: readonly string[], { silent, fresh, replaced, room }: Troubled): string {
   const waits = `${behind.join(" and ")} can vote only after copying from both other members`;
   const steps = [
     ...silent.map(startOf),
@@ -117,7 +127,7 @@ function mendOfBehind(behind: readonly string[], { silent, fresh, replaced, full
   ];
   if (steps.length > 0)
     return `${steps.join(" and ")}; ${waits}. Only if that disk is lost for ever, see docs/vault.md, "When two disks are lost"`;
-  if (full.length > 0) return `free some space on the disk of ${full.join(" and ")}`;
+  if (room !== null) return room;
   return `wait: ${waits}. If it takes long, the log of the member says why`;
 }
 
@@ -203,7 +213,8 @@ interface Troubled {
   /** Of the fresh ones. */
   readonly damaged: readonly string[];
   readonly replaced: readonly string[];
-  readonly full: readonly string[];
+  /** The cure for those that are full; `null`: none is. */
+  readonly room: string | null;
   /** No majority votes. */
   readonly isLost: boolean;
 }
@@ -211,8 +222,8 @@ interface Troubled {
 const TWO_LOST = 'docs/vault.md, "When two disks are lost"';
 const AFTER_MOUNT = "the member then ends, so start it again unless a supervisor does";
 
-function mendOf({ silent, fresh, damaged, replaced, full, isLost }: Troubled, here: string): string {
-  if (full.length > 0 && !isLost) return `free some space on the disk of ${full.join(" and ")}`;
+function mendOf({ silent, fresh, damaged, replaced, room, isLost }: Troubled, here: string): string {
+  if (room !== null && !isLost) return room;
   if (silent.length > 0) {
     const start = silent.map(startOf).join(" and ");
     // An empty folder in the place of an intact disk would throw a good copy away.

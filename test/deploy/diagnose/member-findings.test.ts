@@ -207,6 +207,15 @@ describe("the doctor, about the members of the vault", () => {
     expect(found).toMatchObject({ level: "warning", mend: "free some space on the disk of host-b" });
   });
 
+  it.each([
+    [2 ** 40, "inodes"],
+    [0, "space and inodes"],
+  ])("asks for what a disk without inodes lacks, with %d free bytes: %s", (freeBytes, lacking) => {
+    const full = member("host-b", "votes", { freeBytes, fewInodes: 0 });
+    const [found] = memberFindings(facts({ members: [member("host-a"), full, member("proxy-3")] }));
+    expect(found?.mend).toContain(`free some ${lacking} on the disk of host-b: delete many files`);
+  });
+
   it("says that writes are refused if one is away and another one has no room", () => {
     const full = member("host-b", "votes", { freeBytes: 22 * 1024 ** 2 });
     const [found] = memberFindings(facts({ members: [member("host-a", "silent"), full, member("proxy-3")] }));
