@@ -52,6 +52,8 @@ export interface ProxyAnswer extends Readonly<Required<Omit<ProxyNodeStatus, Uns
   readonly differs?: string | null;
   /** Hosts that it takes for down. */
   readonly unreached?: readonly string[];
+  /** Hosts that it reaches, although they are shown as down. Absent: none, or it did not answer. */
+  readonly stillReached?: readonly string[];
   /** Its version for people. */
   readonly release: string | null;
 }
@@ -147,8 +149,14 @@ async function statusOnce(config: Config, asking: StatusQuery, timeoutMs = TIMEO
       const told = { ...NOT_TOLD, ...toldOf(id, view === null ? views : [view]) };
       const { clockOffsetMs = null, clockErrorMs = null, offline = null } = entryOf(chosen, id) ?? {};
       const seen = view ?? heardView(id, chosen);
+      const stillReached = (view?.hosts ?? []).flatMap((host) =>
+        host.health === "up" && chosen.hosts.some((one) => one.id === host.id && one.health === "down")
+          ? [host.id]
+          : [],
+      );
       return {
         ...told,
+        ...(stillReached.length > 0 && { stillReached }),
         id,
         ...(view
           ? { health: "up", agrees: sameView(view, withPoolsOf(views, chosen)), reason }

@@ -189,6 +189,22 @@ const rows: readonly (readonly [what: string, spoiled: Partial<DoctorFacts>, tex
     /^repair the network between this machine and 10\.0\.0\.2/,
   ],
   [
+    "the proxy of this machine takes another machine for dead, and a third one reaches its host",
+    {
+      hosts: [primary, { ...standby, ...silent } as never],
+      proxies: [proxies[0]!, { ...proxies[1]!, ...silent } as never],
+      status: {
+        ...status,
+        hosts: status.hosts.map((one) => (one.id === "host-b" ? { ...one, health: "down" } : one)),
+        proxies: status.proxies.map((one) =>
+          one.id === "proxy-2" ? { ...one, health: "down" } : { ...one, stillReached: ["host-b"] },
+        ),
+      },
+    },
+    /^this machine does not reach the machine 10\.0\.0\.2, and others do/,
+    /^repair the network between this machine and 10\.0\.0\.2/,
+  ],
+  [
     "a host has another secret",
     {
       hosts: [primary, { ...standby, ...silent, refusal: { cause: "secret", reason: "no" }, unreached: null } as never],

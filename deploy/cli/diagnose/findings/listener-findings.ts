@@ -111,7 +111,11 @@ function ofMachine(machine: string, nodes: readonly CheckedNode[], known: Known)
   const names = nodes.map(({ id }) => id).join(" and ");
   const { hosts, proxies, pools } = known.facts.status;
   // Other machines report their health, or a standby sees their work in the vault.
-  const isUp = [...hosts, ...proxies].some(({ id, health }) => health === "up" && nodes.some((one) => one.id === id));
+  const reached = [
+    ...[...hosts, ...proxies].flatMap(({ id, health }) => (health === "up" ? [id] : [])),
+    ...proxies.flatMap(({ stillReached = [] }) => stillReached),
+  ];
+  const isUp = nodes.some(({ id }) => reached.includes(id));
   if (isUp || nodes.some(({ id }) => pools.some((pool) => pool.trouble === `${id} ${STILL_WORKS}`))) {
     const cut = `this machine does not reach the machine ${machine}, ${isUp ? "and others do" : "which works"}: ${names}`;
     const mend = `repair the network between this machine and ${machine}; ${names} need nothing`;
