@@ -92,6 +92,8 @@ export class AppPool implements Pool {
       slips.nested(nestedAt, outer.request);
       return this.#track("pool.write", from, () => afterOuter(outer).then(run), { nestedAt });
     }
+    if (typeof nameOrRun === "function" && namedRun !== undefined && typeof namedRun !== "function")
+      slips.surplus(placeOfCall(trace, null), PoolCalls.present?.request ?? null);
     if (from === null && PoolCalls.present?.mayRepeat === true)
       slips.keyless(placeOfCall(trace, null), PoolCalls.present.request);
     if (typeof nameOrRun === "string" && PoolCalls.present?.mayRepeat === true)

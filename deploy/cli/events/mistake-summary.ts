@@ -2,6 +2,7 @@
 import {
   CHANGE_DROPPED,
   FILE_UNNAMED,
+  ARGUMENT_IGNORED,
   HELPER_UNAWAITED,
   JOB_BUSY,
   JOB_DROPPED,
@@ -123,6 +124,7 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
         ),
   [WRITE_NESTED]: (fields) =>
     mistake(`${prefixOf(fields["request"])}pool.write is called inside another write`, fields),
+  [ARGUMENT_IGNORED]: (fields) => mistake(`${prefixOf(fields["request"])}${ARGUMENT_IGNORED}`, fields),
   [CHANGE_DROPPED]: (fields) => mistake(`${prefixOf(fields["request"])}${CHANGE_DROPPED}`, fields),
   [REFUSAL_COMMITS]: (fields) =>
     mistake(`${prefixOf(fields["request"])}a write changes rows despite its refusal`, fields),

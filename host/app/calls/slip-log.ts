@@ -25,6 +25,8 @@ import { NO_SCHEMA } from "../../store/schema/schema-entries.ts";
 
 /** What SQLite, jobs and files say then. */
 const LACKS_TABLES = /^no such table: \S+$|(?:Add jobTables to its|add `fileTables` to the application's) schema$/;
+/** What Fastify's serializer says, without the word "response". */
+const LACKS_FIELD = /^"[^"]*" is required!$/;
 
 export const SLIP_FAILED = "an await or a catch is missing: a call failed, and nobody handled that";
 export const SLIP_WAITED = "an answer waited for a call of the pool that the application did not await";
@@ -42,6 +44,7 @@ export const CHANGE_DROPPED = "a statement of the application has not run";
 export const FILE_UNNAMED = "a stored file of the application will be removed";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
+export const ARGUMENT_IGNORED = "pool.write ignores an argument after its function";
 export const WRITE_KEYLESS =
   "a write in a request has no key, and takes effect twice if a proxy sends the request again";
 export const JOB_KEYLESS = "a write in a job has no key, and may take effect in each attempt";
@@ -104,6 +107,8 @@ export class SlipLog {
   explain(error: unknown): void {
     if (!this.#hasSchema && error instanceof Error && LACKS_TABLES.test(error.message))
       error.message += `. The application ${NO_SCHEMA}`;
+    if (error instanceof Error && LACKS_FIELD.test(error.message))
+      error.message += " The response lacks this field of the route's schema. A write's result is in its `value`";
   }
 
   /** Without its plugin, the function of a WebSocket route gets the request in place of the socket. */
@@ -179,6 +184,12 @@ export class SlipLog {
   nested(place: string | null, request: string | null): void {
     const reason = "the two do not commit together. Pass `db` to the helper";
     if (this.#isNew(place, WRITE_NESTED)) this.#log.warn({ place, request, reason }, WRITE_NESTED);
+  }
+
+  /** No error, because programs may rely on it. */
+  surplus(place: string | null, request: string | null): void {
+    const reason = "a name comes before the function, and the function takes values from the variables around it";
+    if (this.#isNew(place, ARGUMENT_IGNORED)) this.#log.warn({ place, request, reason }, ARGUMENT_IGNORED);
   }
 
   /** No error, because the application may use the rows after the write. */

@@ -422,6 +422,11 @@ export default (async (app, options) => {
     });
   app.post("/exit", () => process.exit(1));
   app.post("/exit-at-signal", () => process.on("SIGTERM", () => process.exit(0)).pid);
+  // @ts-expect-error -- the mistake
+  app.post("/late-name", (request) => pool.write(request, add("late name"), "first"));
+  app.post("/unwrapped", { schema: { response: { 200: { type: "object", required: ["id"] } } } }, (request) =>
+    pool.write(request, () => ({ id: 1 })),
+  );
   app.post("/nested/:name", (request) =>
     pool.write(request, (db) => {
       const { name } = request.params as { readonly name: string };

@@ -336,6 +336,15 @@ it("a write inside another one is named, and does not happen if that one throws"
   expect(logged.filter(({ msg }) => msg.includes("did not await"))).toEqual([]);
 });
 
+it.each([
+  ["/late-name", "200", "pool.write ignores an argument after its function"],
+  ["/unwrapped", "500", "The response lacks this field of the route's schema"],
+])("the terminal explains the slip of %s", async (path, status, words) => {
+  expect(await post(path)).toBe(status);
+  const shown = logged.map((line) => summarizeLine(JSON.stringify(line), "host-a")?.text);
+  expect(shown).toContainEqual(expect.stringMatching(new RegExp(`${path}.*${words}`)));
+});
+
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(
   "a failed write without `await` makes its request fail: %s",
   async (path) => {
