@@ -54,9 +54,17 @@ export function onIdleListing(
   if (isVaultBehind(primary.idleCheck.from, listing)) return onMissed(state, primary, now);
   const next = slotAfter(primary.head);
   const seen: Primary = { ...primary, idleCheck: { ...primary.idleCheck, misses: 0 } };
-  if (!listing.slots.includes(next) || isPublishing(primary)) return noChange(scheduleCheck(state, seen, now + restMs));
+  if (!listing.slots.includes(next)) return noChange(scheduleCheck(asComplete(state, primary), seen, now + restMs));
+  if (isPublishing(primary)) return noChange(scheduleCheck(state, seen, now + restMs));
   return readOne(state, seen, "next", next);
 }
+
+/**
+ * The lag of a deposed host would otherwise span its whole term. The listing began when it was due, or later; its answer
+ * may have waited through a pause.
+ */
+const asComplete = (state: ReplicaState, { stage, idleCheck }: Primary): ReplicaState =>
+  stage === "serving" ? { ...state, completeUntilMs: idleCheck.untilMs } : state;
 
 /**
  * Waits until several listings have missed the record, and then reads this host's fence. If the fence is missing too,

@@ -179,6 +179,19 @@ describe("an idle primary that watches the journal", () => {
     expect(script.state.newestFence?.owner).toBe("host-c");
   });
 
+  test("counts its lag from the last listing without a successor, and not from the beginning of its term", () => {
+    script.now += 3_600_000;
+    watch();
+    script.listed([4]);
+    const listedMs = script.now;
+    watch();
+    const askedMs = script.now;
+    script.now += 60_000;
+    script.listed([4]);
+    expect(script.state.completeUntilMs).toBeGreaterThanOrEqual(listedMs);
+    expect(script.state.completeUntilMs).toBeLessThanOrEqual(askedMs);
+  });
+
   function miss(): void {
     for (let round = 0; round < 3; round += 1) {
       watch();
