@@ -44,6 +44,8 @@ export interface UnconfiguredPool {
   readonly isServer?: true;
   /** It began with `hotspare import`. `writes` then also counts the commits of that, and any numbers that it skipped. */
   readonly isImported?: true;
+  /** It has neither its first record nor a checkpoint, so nothing can be restored. A copy writes those last. */
+  readonly isPartial?: true;
 }
 
 /** The first primary writes the schema in one commit. */
@@ -138,6 +140,7 @@ export async function describePool(vault: Vault, pool: PoolId): Promise<Unconfig
     writes,
     ...((manifest ?? fence)?.schema.some(isOfServer) && { isServer: true }),
     ...(fence?.schema.some(isImportMark) && { isImported: true }),
+    ...(first.type === "absent" && checkpoint === undefined && { isPartial: true }),
   };
 }
 

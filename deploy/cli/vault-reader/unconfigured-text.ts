@@ -26,6 +26,8 @@ export function unconfiguredAdvice(
 ): string {
   const { pool, hasData, isServer } = lost;
   const away = awayText(pool, place);
+  if (lost.isPartial)
+    return `its beginning is missing, as while hotspare pool attach --from copies it. If that command was interrupted, run it again; if nobody needs the pool here, ${away}`;
   // Hosts report only pools with data, and `pool forget` takes no others.
   if (!hasData)
     return isFolder(place) ? `no client has written to it: ${away}` : "nothing, because no client has written to it";

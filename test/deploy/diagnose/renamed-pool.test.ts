@@ -57,6 +57,13 @@ test("the doctor does not call the commits of an import writes of clients", () =
   expect(advice).toMatch(/^it has the rows of an import, and any later writes: get the data with hotspare restore/);
 });
 
+test("the doctor advises to repeat an interrupted copy, which nobody can restore", () => {
+  const findings = diagnose(renamed({}, { ...ORDERS, isPartial: true }));
+  const { mend } = findings.find(({ text }) => text.includes("pool orders")) ?? {};
+  expect(mend).toContain("If that command was interrupted, run it again");
+  expect(mend).not.toContain("hotspare restore");
+});
+
 test("the doctor says that an import may lack what the old pool got afterwards", () => {
   const findings = diagnose(renamed({ isImported: true }, { ...ORDERS, writtenMs: seen.pools[0]!.beganMs! + 17_000 }));
   expect(findings.find(({ text }) => text.includes("pool orders"))).toMatchObject({

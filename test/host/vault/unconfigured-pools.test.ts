@@ -158,3 +158,11 @@ test("a host that is down does not hide a renamed pool, and one whose clock is b
   expect([...lost]).toEqual(["old"]);
   expect(await unconfiguredPools(vault, known, ["host-c"])).toMatchObject([{ pool: "old" }]);
 });
+
+test("an interrupted copy of a pool is known by its missing beginning", async () => {
+  const [vault, chain] = [await vaultWith({}), new Chain()];
+  chain.fence("host-a");
+  const { record, bytes } = chain.batch([], 3);
+  await vault.put(recordName(parsePoolId("lib"), record.header.slot), bytes);
+  expect(await unconfiguredPools(vault, [])).toMatchObject([{ pool: "lib", isPartial: true }]);
+});

@@ -90,6 +90,7 @@ function unconfigured(lost: UnconfiguredPool, vault: Seen, facts: DoctorFacts): 
   const text = unconfiguredText(lost);
   const replacing = successorsOf(lost, vault, facts);
   const [newer] = replacing;
+  if (lost.isPartial) return warning(SUBJECT, text, unconfiguredAdvice(lost, null, place));
   // Nobody could do anything about it.
   if (!lost.hasData && !isFolder(place)) return ok(SUBJECT, `${text}; no client has written to it`);
   if (newer === undefined || !lost.hasData) return warning(SUBJECT, text, unconfiguredAdvice(lost, null, place, app));
