@@ -1,12 +1,11 @@
 /** A host's data listener: one address for the applications of all its pools. */
-import type { Server } from "node:http";
 import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { deadline } from "../../../shared/deadline.ts";
 import type { PoolId } from "../../../shared/ids.ts";
-import { Branches } from "../../../shared/net/branches.ts";
-import type { BoundServer, Sockets } from "../../../shared/net/sockets.ts";
+import type { Sockets } from "../../../shared/net/sockets.ts";
 import type { AppServer } from "../app-server.ts";
+import { withQueues } from "./accept-queues.ts";
 import { PoolRouter } from "./pool-router.ts";
 import { lingeringClose } from "./lingering-close.ts";
 import type { Address } from "../../../shared/net/address.ts";
@@ -21,14 +20,6 @@ export interface AppListenerOptions {
 
 /** Time that a client has to close its side of a connection after the host has closed its own. */
 const LINGER_MS = 5000;
-
-/**
- * On a busy machine a turn of the event loop takes long, and the probes of the proxies alone come faster than one queue is
- * emptied. Requests then wait behind them until their clients give up, and proxies take the full queue for a dead port.
- */
-const QUEUES = 16;
-/** As an HTTP server accepts its connections. */
-const HTTP_SOCKETS = { allowHalfOpen: true, noDelay: true } as const;
 
 export class AppListener {
   readonly router: PoolRouter;
@@ -76,12 +67,4 @@ export class AppListener {
   close(graceMs: number): Promise<void> {
     return this.router.close(graceMs);
   }
-}
-
-function withQueues(http: Server): BoundServer {
-  const branches = new Branches(HTTP_SOCKETS);
-  const close = http.close.bind(http);
-  http.close = (done = () => undefined) => close(branches.close(done));
-  const branch = () => branches.add((socket) => void http.emit("connection", socket));
-  return Object.assign(http, { queues: QUEUES, branch });
 }

@@ -11,6 +11,7 @@ import type { Socket } from "node:net";
 import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { QUEUES, queuePath } from "./accept-queues.ts";
 import type { AppListener } from "./app-listener.ts";
 import { ConnectionSplice } from "./connection-splice.ts";
 import { ExecutorLiveness } from "./executor-liveness.ts";
@@ -44,6 +45,8 @@ export class ConnectionRouter {
   /** Connections without a complete request head, oldest first. */
   readonly #pending = new Set<PendingConnection>();
   readonly #splices = new Set<ConnectionSplice>();
+  /** The queue of the last connection, by the executor's liveness. Each executor's queues take turns. */
+  readonly #lastQueues = new WeakMap<ExecutorLiveness, number>();
 
   constructor(options: ConnectionRouterOptions) {
     this.#options = options;
@@ -145,12 +148,15 @@ export class ConnectionRouter {
   }
 
   #splice(client: Socket, pool: string, path: string, bytes: Buffer): void {
+    const liveness = this.#livenessOf(path);
+    const queue = ((this.#lastQueues.get(liveness) ?? -1) + 1) % QUEUES;
+    this.#lastQueues.set(liveness, queue);
     const splice = new ConnectionSplice({
       client,
       bytes,
       pool,
-      path,
-      liveness: this.#livenessOf(path),
+      path: queuePath(path, queue),
+      liveness,
       clock: this.#options.clock,
     });
     this.#splices.add(splice);

@@ -1,6 +1,6 @@
 /**
- * An executor's side of the data path. Serves the applications of its pools at a local socket, to which the main thread
- * passes their connections (`connection-router.ts`). A second socket shows that the executor is alive.
+ * An executor's side of the data path. Serves the applications of its pools at local sockets, to which the main thread
+ * passes their connections (`connection-router.ts`). A further socket shows that the executor is alive.
  */
 import { existsSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
@@ -12,6 +12,7 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { listenAtPath, stopListening } from "../../../shared/net/sockets.ts";
 import { dataFailure } from "../../../shared/vault/data-failure.ts";
 import type { AppServer } from "../app-server.ts";
+import { QUEUES, queuePath, withQueues } from "./accept-queues.ts";
 import { PoolRouter, type OtherThreads } from "./pool-router.ts";
 import { GOODBYE, livenessPath } from "./executor-liveness.ts";
 import { lingeringClose } from "./lingering-close.ts";
@@ -42,6 +43,8 @@ export class ExecutorListener {
   #restoring: Promise<void> = Promise.resolve();
   #isClosing = false;
   #alarm: string | null = null;
+  /** The listeners for requests, by the number of their queue. */
+  readonly #queues: readonly Server[];
   readonly #livenessServer: Server;
   readonly #livenessSockets = new Set<Socket>();
 
@@ -50,6 +53,8 @@ export class ExecutorListener {
     this.#router.otherThreads = OTHERS;
     // Keeps the connection half open until the main thread closes its side.
     this.#router.http.prependListener("connection", (socket) => lingeringClose(socket));
+    const http = withQueues(this.#router.http);
+    this.#queues = [http, ...Array.from({ length: QUEUES - 1 }, () => http.branch())];
     this.#clock = clock;
     this.#log = log;
     this.#livenessServer = createServer((socket) => this.#echo(socket));
@@ -81,7 +86,7 @@ export class ExecutorListener {
     await this.#bind(path);
     const failed = (error: Error): void => this.#log.error({ err: error }, "the listener of an executor thread failed");
     this.#livenessServer.on("error", failed);
-    this.#router.http.on("error", failed);
+    for (const queue of this.#queues) queue.on("error", failed);
     this.#watch(path);
   }
 
@@ -89,7 +94,8 @@ export class ExecutorListener {
     try {
       // First: whoever finds the executor finds its liveness socket.
       await listenAtPath(this.#livenessServer, livenessPath(path), "liveness socket of an executor");
-      await listenAtPath(this.#router.http, path, "executor");
+      // One after the other, so that none is still binding when a failure makes `#restore` begin anew.
+      for (const [at, queue] of this.#queues.entries()) await listenAtPath(queue, queuePath(path, at), "executor");
     } catch (error) {
       // No other process takes a path in the data folder, but the folder itself may be unusable.
       const known = dataFailure((error as Error).cause, dirname(dirname(path)));
@@ -100,7 +106,8 @@ export class ExecutorListener {
   /** Somebody may delete the sockets, and nothing but a look shows that. */
   #watch(path: string): void {
     this.#nextLook = this.#clock.after(LOOK_MS, () => {
-      const isThere = this.#alarm === null && existsSync(path) && existsSync(livenessPath(path));
+      const paths = [livenessPath(path), ...this.#queues.map((_, at) => queuePath(path, at))];
+      const isThere = this.#alarm === null && paths.every((one) => existsSync(one));
       this.#restoring = isThere ? Promise.resolve() : this.#restore(path);
       void this.#restoring.then(() => this.#isClosing || this.#watch(path));
     });
@@ -108,7 +115,7 @@ export class ExecutorListener {
 
   async #restore(path: string): Promise<void> {
     stopListening(this.#livenessServer);
-    stopListening(this.#router.http);
+    for (const queue of this.#queues) stopListening(queue);
     try {
       await this.#bind(path);
       this.#alarm = null;

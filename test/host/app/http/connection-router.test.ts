@@ -84,6 +84,20 @@ describe("a host with pools in its main thread and in executors", () => {
     expect(answers.map((answer) => answer?.body)).toEqual(pools);
   });
 
+  it.runIf(process.platform === "linux")(
+    "lets an executor accept many connections in each turn, because its turns are long on a busy machine",
+    async () => {
+      gated = await Gated.start([]);
+      await gated.executor("one", ["executor"]);
+      const all = Array.from({ length: 200 }, client);
+      for (const one of all) one.ask("/who", { pool: "executor" });
+      let turns = 0;
+      for (; all.some(({ text }) => !text.endsWith("executor")); turns += 1)
+        await new Promise((resolve) => void setImmediate(resolve));
+      expect(turns).toBeLessThan(all.length / 2);
+    },
+  );
+
   it("refuses a request that names no pool or an unknown one, and ends the connection", async () => {
     gated = await Gated.start(["here"]);
     await gated.executor("one", ["executor"]);
