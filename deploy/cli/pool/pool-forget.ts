@@ -3,6 +3,7 @@ import { HotspareError } from "../../../shared/errors.ts";
 import { poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
 import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
 import type { CommandOperation, Order } from "../cluster/operation.ts";
+import { lostInVault } from "./lost-in-vault.ts";
 import { decideOnPool, NAMED_POOL, onKnownPool, onPool, poolOutcome, type PoolOrder } from "./pool-operation.ts";
 import { stillIn } from "./pool-still-running.ts";
 
@@ -18,9 +19,8 @@ export const poolForget: CommandOperation = {
   fields: [NAMED_POOL],
   asks: true,
   plan: async (given) => {
-    const order = isLost(given) ? onPool(given) : onKnownPool(given, SOON);
+    const { order } = await forgettable(given);
     const { pool, snapshot } = order;
-    requireForgettable(order);
     return {
       question: `Forget pool ${pool} in this cluster?`,
       effects: [
@@ -32,10 +32,9 @@ export const poolForget: CommandOperation = {
     };
   },
   run: async (given) => {
-    const order = isLost(given) ? onPool(given) : onKnownPool(given, SOON);
+    const { order, isLost } = await forgettable(given);
     const { pool } = order;
-    requireForgettable(order);
-    const decided = await decideOnPool(isLost(order) ? await exported(order) : order, { type: "pool-forget", pool });
+    const decided = await decideOnPool(isLost ? await exported(order) : order, { type: "pool-forget", pool });
     const text = `pool ${pool} is forgotten. Its folder pools/${pool} stays in the vault. Running nodes delete the pool from their copies of the configuration where they may write them, and ignore it elsewhere`;
     return poolOutcome(pool, decided, "forgotten", text);
   },
@@ -47,18 +46,30 @@ async function exported(order: PoolOrder): Promise<PoolOrder> {
   return { ...order, snapshot: await order.client.snapshot() };
 }
 
-/** Returns whether hosts have found the pool in the vault, and none of them has it in its configuration. */
-const isLost = ({ subject, snapshot, client }: Order): boolean =>
-  snapshot.hosts.some(({ report }) => report?.lostPools?.includes(subject)) &&
+/** `isLost`: the vault has the pool, and no configuration. @throws {HotspareError} HS_USAGE, and as `requireForgettable` */
+async function forgettable(given: Order): Promise<{ readonly order: PoolOrder; readonly isLost: boolean }> {
+  if (isUnknown(given) && (await isInVault(given))) return { order: onPool(given), isLost: true };
+  const order = onKnownPool(given, SOON);
+  requireForgettable(order);
+  return { order, isLost: false };
+}
+
+const isUnknown = ({ subject, snapshot, client }: Order): boolean =>
   snapshot.hosts.every(({ report }) => report?.pools.every(({ pool }) => pool !== subject) !== false) &&
   client.config.pools.every(({ id }) => id !== subject) &&
   !poolDecisions(snapshot.decisions).forgotten.includes(subject);
+
+/** Hosts look only every ten minutes. `status` looks itself, and this command must accept what that one names. */
+async function isInVault({ subject, snapshot, client: { config }, context }: Order): Promise<boolean> {
+  if (snapshot.hosts.some(({ report }) => report?.lostPools?.includes(subject))) return true;
+  return (await lostInVault(config, snapshot, context.clock)).some(({ pool, hasData }) => pool === subject && hasData);
+}
 
 /** @throws {HotspareError} HS_DECISION_REFUSED, HS_OPERATION_BUSY if a host still runs it. */
 function requireForgettable(order: PoolOrder): void {
   const { client, pool, snapshot } = order;
   const decided = poolDecisions(snapshot.decisions);
-  if (decided.forgotten.includes(pool) || isLost(order)) return;
+  if (decided.forgotten.includes(pool)) return;
   if (exportEntry(decided, pool) === null)
     throw new HotspareError("HS_DECISION_REFUSED", { reason: `pool ${pool} is not exported. Export it first` });
   if (client.config.pools.length === 1)

@@ -7,9 +7,8 @@ import { poolRows, type PoolRow } from "../cluster/pool-row.ts";
 import { safeText } from "../terminal/safe-text.ts";
 import type { ClusterClient } from "../cluster/cluster-client.ts";
 import { clusterCommand } from "../cluster/with-client.ts";
-import { glanceAtVault } from "../vault-reader/open-vault.ts";
+import { lostInVault } from "./lost-in-vault.ts";
 import { unconfiguredAdvice, unconfiguredText } from "../vault-reader/unconfigured-text.ts";
-import { knownPools, unconfiguredPools } from "../../../host/vault/unconfigured-pools.ts";
 
 type ListOptions = ConfigOption & JsonOption;
 
@@ -23,15 +22,7 @@ export function registerPoolList(group: Command, context: CommandContext): void 
 async function run(client: ClusterClient, { json }: ListOptions, context: CommandContext): Promise<void> {
   const snapshot = await client.requireSnapshot();
   const pools = poolRows(client.config, snapshot);
-  const known = knownPools(client.config, snapshot.decisions);
-  const silent = snapshot.hosts.flatMap(({ host, report }) => (report === null ? [host.id] : []));
-  // The hosts have answered, even if this machine does not reach the vault.
-  const unconfigured = await glanceAtVault(
-    client.config,
-    context.clock,
-    (vault) => unconfiguredPools(vault, known, silent),
-    [],
-  );
+  const unconfigured = await lostInVault(client.config, snapshot, context.clock);
   context.print(json ? JSON.stringify({ pools, unconfigured }) : tableOf(pools));
   if (json) return;
   for (const pool of unconfigured) {

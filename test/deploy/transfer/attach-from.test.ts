@@ -238,6 +238,18 @@ describe("a pool that went away from here by an export", () => {
   });
 });
 
+test("an interrupted copy can be forgotten before a host has noticed it", async () => {
+  let puts = 0;
+  beforeCalls("put", () => {
+    puts += 1;
+    if (puts > 1) throw new Error("interrupted");
+  });
+  await attachFrom(...NEW).catch(() => undefined);
+  expect([here().length, told()]).toEqual([1, []]);
+  expect(await nodes.run(["pool", "forget", "orders", "--yes"])).toMatchObject({ code: 0 });
+  expect(poolDecisions(nodes.decisions).forgotten).toEqual(["orders"]);
+});
+
 describe("pool attach refuses before it copies anything:", () => {
   const cases: readonly (readonly [string, readonly string[], number, string])[] = [
     ["nothing said of a new one", ["--pool", "main"], 64, "Use --route"],
