@@ -23,10 +23,11 @@ export interface Problem {
 
 export function problemOf(error: HotspareError): Problem {
   const { status, code } = error;
-  // What went wrong in the server may name its files, which are no business of a client.
-  const { message, details } = status < SERVER_ERROR ? error : new HotspareError(code, withoutPaths(error.details));
   // A server is no application, and nobody loads it.
-  const isOfServer = code === "HS_APP_INVALID" && details["app"] === "run";
+  const isOfServer = code === "HS_APP_INVALID" && error.details["app"] === "run";
+  // What went wrong in the server may name its files, which are no business of a client.
+  const shown = (): ErrorDetails => withoutPaths(error.details, isOfServer ? withoutFolder : () => "…");
+  const { message, details } = status < SERVER_ERROR ? error : new HotspareError(code, shown());
   return makeProblem({
     status,
     code,
@@ -49,11 +50,11 @@ const withoutFolder = (path: string): string => `…${path.slice(path.lastIndexO
 /** What `accessProblem` adds for operators: users, modes and a command. */
 const OWNERS = /(?:\. )?…[^:…]*? belongs to .* with mode \d+, .*/s;
 
-const withoutPaths = (details: ErrorDetails): ErrorDetails =>
+const withoutPaths = (details: ErrorDetails, shorten: (path: string) => string): ErrorDetails =>
   Object.fromEntries(
     Object.entries(details).map(([key, value]) => {
       if (typeof value !== "string") return [key, value];
-      return [key, key === "directory" ? "…" : value.replace(ABSOLUTE_PATHS, "…").replace(OWNERS, "")];
+      return [key, key === "directory" ? "…" : value.replace(ABSOLUTE_PATHS, shorten).replace(OWNERS, "")];
     }),
   );
 

@@ -20,4 +20,5 @@ test("the client of a server learns which file is misplaced, and not in which fo
   const reason = "the program keeps its data in /home/ann/my web/shop.db, which other hosts do not have";
   const error = new HotspareError("HS_APP_INVALID", { app: "run", reason }, { message: reason });
   expect(problemOf(error).detail).toBe("the program keeps its data in …/shop.db, which other hosts do not have");
+  expect(problemOf(error).details["reason"]).toBe(problemOf(error).detail);
 });
