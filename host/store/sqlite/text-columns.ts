@@ -27,7 +27,7 @@ const COMPARED = /(\w+)\s*(?:==?|\slike)\s*$/i;
 const PLACE = /^(?:\?|[:@$]\w+)$/;
 
 const NUMBER_TEXTS = {
-  stored: (column: Target["column"]) => `the text column ${column} stores 5 as '5.0'`,
+  stored: (column: Target["column"]) => `the text column ${column} stores a number such as 5 as '5.0'`,
   compared: (column: Target["column"]) => `for 5 the text column ${column} is compared with '5.0'`,
   joined: () => "`||` makes '5.0' of 5",
 };

@@ -37,7 +37,7 @@ it.each([
   ["/tested-result", "also if the row is missing", "if (!row)"],
   ["/promise-in-text", "[object Promise]", "pool.write"],
   ["/promise-in-sql", "[object Promise]", "pool.write"],
-  ["/number-in-text", "column name stores 5 as '5.0'", "pool.write"],
+  ["/number-in-text", "column name stores a number such as 5 as '5.0'", "pool.write"],
   ["/number-compared", "column name is compared with '5.0'", "pool.read"],
   ["/select-by-exec", "db.exec returns no rows", "pool.read"],
   ["/select-by-run", "run() returns no rows", "pool.write"],

@@ -71,7 +71,7 @@ it("the host logs once that a statement of a job writes a number into a text col
   ] as const;
   await handleWorkerCall(pool as never, { type: "write", key: null, queries }, null, new WorkerTexts({ warn }));
   expect(warn.mock.calls.map(([fields]) => fields)).toEqual([
-    { reason: expect.stringMatching(/insert into audit.*column what stores 5 as '5.0'/) },
+    { reason: expect.stringMatching(/insert into audit.*column what stores a number such as 5 as '5.0'/) },
   ]);
 });
 
