@@ -22,14 +22,9 @@ export async function readDisks(
     return uid === undefined ? null : userOf(uid);
   };
   const read = async (host: string, folder: string): Promise<readonly DiskFacts[]> => {
-    const { bavail, bsize } = await statfs(folder);
+    const freeBytes = await freeBytesOf(folder);
     return [
-      {
-        host,
-        folder,
-        freeBytes: bavail * bsize,
-        denied: accessProblem(folder, { user: userFor(host), who: `${host} runs as` }),
-      },
+      { host, folder, freeBytes, denied: accessProblem(folder, { user: userFor(host), who: `${host} runs as` }) },
     ];
   };
   // A standby touches the folder of a server only when it takes over.
@@ -50,4 +45,15 @@ export async function readDisks(
     ...vault.members.filter(isOwn).map(readMember),
   ].map((disks) => withTimeout(disks, [], { clock, timeoutMs: PATIENCE_MS }).catch(() => []));
   return (await Promise.all(found)).flat();
+}
+
+/** The command may run as the user of the nodes. A folder above that is closed to them is then closed to it, too. */
+async function freeBytesOf(folder: string): Promise<number> {
+  try {
+    const { bavail, bsize } = await statfs(folder);
+    return bavail * bsize;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "EACCES") return Number.POSITIVE_INFINITY;
+    throw error;
+  }
 }
