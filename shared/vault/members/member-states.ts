@@ -111,7 +111,7 @@ const fullText = ({ id, freeBytes, fewInodes }: MemberState): string =>
   `the disk of ${id} is ${freeBytes === 0 ? "full" : "nearly full"}${fewInodes === undefined ? "" : ` (${fewInodes} inodes are free)`}`;
 
 /** Removing one large file gives a disk without inodes no room. */
-function roomCure(full: readonly MemberState[]): string | null {
+export function roomCure(full: readonly MemberState[]): string | null {
   if (full.length === 0) return null;
   const disks = `on the disk of ${full.map(({ id }) => id).join(" and ")}`;
   if (full.every(({ fewInodes }) => fewInodes === undefined)) return `free some space ${disks}`;
@@ -175,6 +175,7 @@ function mendHere(kind: Distrust | null | undefined, strangers: readonly MemberS
     case "certificate":
       if (strangers.every(({ problem }) => /expired/i.test(problem ?? "")))
         return `renew the files of tls.control for ${strangers.map(({ id }) => id).join(" and ")}. If they are valid, check the clock and the CA of ${here}`;
+      if (strangers.every(({ problem }) => lacksAddress(problem))) return strangers.map(startOf).join(", and ");
       return `check the clock, the CA and the certificate of ${here} first, then those of the members`;
     default:
       return `if tls.control was added or removed, follow docs/tls.md: when no host runs without that change, restart the member of the vault on each machine, such as hotspare-member@${first?.id}. Otherwise check that tls.control in the configuration of ${here} is the same as on the other machines`;
@@ -264,11 +265,15 @@ function startOf({ id, problem }: MemberState): string {
   if (distrust === "secret") return `copy the secret from another machine to that of ${id}, and restart ${command}`;
   if (distrust === "tls")
     return `check that tls.control on the machine of ${id} is the same as on the others, and restart ${command}`;
+  if (lacksAddress(problem))
+    return `issue a certificate for the machine of ${id} that names its address; see docs/tls.md`;
   if (distrust !== null) return `renew the certificate that ${id} or this machine shows (${problem}), ${OR_ADD_CA}`;
   if (NO_WAY.test(problem ?? ""))
     return `check that the machine of ${id} runs, and that no firewall blocks the port of its member. If it has restarted, start ${command}`;
   return LATE.test(problem ?? "") ? `continue or restart ${command}` : `start ${command}`;
 }
+
+const lacksAddress = (problem: string | null): boolean => /altnames/.test(problem ?? "");
 
 /** Neither the other machine nor its process has said anything. */
 const NO_WAY = /EHOSTUNREACH|ENETUNREACH|EHOSTDOWN|ENETDOWN|EADDRNOTAVAIL|ETIMEDOUT|^no connection to /;

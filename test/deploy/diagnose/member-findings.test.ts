@@ -228,6 +228,10 @@ describe("the doctor, about the members of the vault", () => {
       "unknown key. Check that all nodes have the same secret",
       /^copy the secret from another machine to that of host-b/,
     ],
+    [
+      "Hostname/IP does not match certificate's altnames: IP: 10.0.0.2 is not in the cert's list: 10.0.0.9",
+      /^issue a certificate for the machine of host-b that names its address/,
+    ],
     ["certificate has expired", /^renew the certificate that host-b or this machine shows \(certificate has expired\)/],
     ["no connection to 10.0.0.2:7300 within 3000 ms", /^check that the machine of host-b runs, and that no firewall/],
     ["no welcome within 3000 ms", /^continue or restart hotspare member --id host-b.*while a disk hangs/],

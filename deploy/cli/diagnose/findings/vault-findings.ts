@@ -1,6 +1,6 @@
 /** Checks the vault from this machine: the right one, writable, enough space, with checkpoints and a complete journal. Pure. */
 import { lostFenceCure } from "../../../../proxy/status/backup-status.ts";
-import { fullMembers, membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
+import { fullMembers, roomCure, membersRemark, strangersHere } from "../../../../shared/vault/members/member-states.ts";
 import { MAJORITY } from "../../../../shared/vault/members/register.ts";
 import type { UnconfiguredPool } from "../../../../host/vault/unconfigured-pools.ts";
 import { isBucket } from "../../../../shared/vault/bucket-url.ts";
@@ -334,7 +334,8 @@ export function vaultCure(facts: DoctorFacts, ofShare: string): string {
     return `bring the missing members of the vault back: ${missing.join(" and ")}`;
   // A write that only one member could store waits for a second one, as it would without a network.
   const full = fullMembers(members);
-  if (members.length - full.length < MAJORITY) return `free some space on the disk of ${full.join(" and ")}`;
+  const room = roomCure(members.filter(({ id }) => full.includes(id)));
+  if (room !== null && members.length - full.length < MAJORITY) return room;
   // This command has just read the vault, and hosts look for it only every few seconds.
   if (facts.vault.seen && strangers.length === 0 && reasons.some((reason) => reason?.includes(MEMBERS_WITHOUT_VAULT)))
     return "wait some seconds, because the vault is there now";
