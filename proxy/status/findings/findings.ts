@@ -24,7 +24,7 @@ import {
   vaultAway,
   withoutSuccessor,
 } from "./pool-findings.ts";
-import { isServedElsewhere, partlyReached, unheardPrimaries, worksUnheard } from "./reach-findings.ts";
+import { isServedElsewhere, partlyReached, unheardHosts, unheardPrimaries, worksUnheard } from "./reach-findings.ts";
 import { silentHosts, silentProxies } from "./silent-findings.ts";
 
 /** Proxies may need this long to agree. Until then a host that could take over is about to. */
@@ -74,7 +74,7 @@ export function findingsOf(view: JudgedView, around: Around): readonly Finding[]
     ...causes,
     ...(reach.get("bad") ?? []),
     ...cutOff.map(withEvents).map(asOutage),
-    ...unserved({ ...view, pools: unrouted }, around)
+    ...unserved({ ...view, pools: unrouted }, around, unheardHosts(view))
       .map(withEvents)
       .map(asOutage),
     // The pool that is being taken over may be the empty one in its place.

@@ -181,6 +181,7 @@ export function sealedByCopy({ pools }: JudgedView): readonly Finding[] {
 export function unserved(
   { pools, hosts, maintenance: present = null }: JudgedView,
   around: Around,
+  working: readonly string[],
 ): readonly Finding[] {
   const waiting = pools.filter((pool) => isActive(pool) && (!OTHER_STATES.has(pool.state) || isInVain(pool, hosts)));
   if (waiting.length === 0) return [];
@@ -204,7 +205,10 @@ export function unserved(
     ...(isVaultOld ? [NEWEST_POOLS] : []),
     ...(waiting.some((pool) => pool.trouble === STILL_OPENED) ? [AWAIT_OPENING] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),
-    ...hostsBack(hosts, around),
+    ...hostsBack(
+      hosts.filter(({ id }) => !working.includes(id)),
+      around,
+    ),
     ...waiting
       .filter(({ alone = null }) => alone !== null)
       .slice(0, 1)

@@ -1,6 +1,6 @@
 /** Hosts that some proxies reach and others do not. Each proxy alone would call them well, or dead. Pure. */
 import { passingError, trouble, warning } from "./finding-line.ts";
-import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
+import { bad, namesOf, sentence, step, warn, type Finding, type Step } from "./finding.ts";
 import type { JudgedView } from "./judged-view.ts";
 import { STILL_WORKS } from "../pool-trouble.ts";
 import type { HostStatus, PoolStatus } from "../status-view.ts";
@@ -41,24 +41,38 @@ export function partlyReached({ hosts, proxies, addresses, pools: own }: JudgedV
 
 export const worksUnheard = ({ trouble: why }: PoolStatus): boolean => why?.endsWith(STILL_WORKS) === true;
 
+/** Returns those that a standby sees at work. Nobody should restart them for the sake of another pool. */
+export const unheardHosts = ({ hosts, pools }: JudgedView): readonly string[] =>
+  hosts.map(({ id }) => id).filter((id) => pools.some((pool) => pool.trouble === `${id} ${STILL_WORKS}`));
+
 /** The proxies that reach such a primary are silent, too, so only a standby can tell. A restart would hit the one host that serves. */
-export function unheardPrimaries({ pools }: JudgedView): readonly Finding[] {
+export function unheardPrimaries({ pools, proxies }: JudgedView): readonly Finding[] {
   const unheard = pools.filter(worksUnheard);
   const [first] = unheard;
   if (first === undefined) return [];
-  const cure =
-    "repair the network between this machine and the others, and restart nothing. hotspare status on the machine of that host shows whether it serves";
+  // A machine that hears another proxy is not cut off. That of the primary may be, or it is overloaded.
+  const [headline, look] =
+    proxies.filter(({ health }) => health === "up").length > 1
+      ? [
+          `The primary of ${namesOf(unheard)} works, but does not answer here.`,
+          "look at the load of its machine and at the network to it",
+        ]
+      : [
+          `This machine is cut off from the primary of ${namesOf(unheard)}.`,
+          "repair the network between this machine and the others",
+        ];
+  const cure = `${look}, and restart nothing. hotspare status on the machine of that host shows whether it serves`;
   const lines = unheard.map((pool) => {
     const text = `pool ${pool.id} is not served here: ${pool.trouble}`;
     const { order, command } = wayOut(pool)[0] ?? {};
     const mend = order === undefined ? cure : `${cure}. ${order.slice(0, -1)}: ${command}`;
     return passingError("pools", text, mend, { follows: [[trouble.network]] });
   });
-  const repair = step("Repair the network between this machine and the others.", "Restart nothing.", "hotspare doctor");
+  const repair = step(sentence(look), "Restart nothing.", "hotspare doctor");
   const detail = `${first.trouble}. Requests that arrive here wait for a while, then they fail with 503.`;
   return [
     {
-      ...bad(`This machine is cut off from the primary of ${namesOf(unheard)}.`, detail, repair, ...wayOut(first)),
+      ...bad(headline, detail, repair, ...wayOut(first)),
       lines,
     },
   ];

@@ -407,7 +407,10 @@ test("no cure starts the nodes of a silent machine whose primary a standby sees 
     facts({
       hosts: [primary, { ...standby, ...silent } as never],
       proxies: [proxies[0]!, { ...proxies[1]!, ...silent } as never],
-      status: statusWith("waiting", `host-b ${STILL_WORKS}`),
+      status: {
+        ...statusWith("waiting", `host-b ${STILL_WORKS}`),
+        proxies: status.proxies.map((one) => (one.id === "proxy-2" ? { ...one, health: "down" } : one)),
+      },
     }),
   ).filter(({ level, cause }) => level === "error" && cause === null);
   expect([...new Set(errors.map(({ mend }) => mend))]).toEqual([

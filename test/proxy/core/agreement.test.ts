@@ -335,6 +335,16 @@ describe("the last proxy of three", () => {
     expect(world.take()).toEqual(["host-b deposes 1"]);
   });
 
+  it("does not call itself cut off while it hears another proxy, and advises no restart for another pool", () => {
+    const world = last().after(5000).votes(B, "alive");
+    const seen = statusOf(world, world.nowMs, COUNCIL);
+    const proxies = seen.proxies.map((one) => (one.id === P2 ? { ...one, health: "up" as const } : one));
+    const pools = seen.pools.flatMap((one) => [one, { ...one, id: `${one.id}-2` as typeof one.id, trouble: null }]);
+    const shown = findings({ ...seen, proxies, pools });
+    expect(shown[0]?.headline).toBe("The primary of main works, but does not answer here.");
+    expect(JSON.stringify(shown)).not.toMatch(/systemctl|This machine is cut off/);
+  });
+
   it("says that it is cut off while a standby sees the primary at work, and advises no restart", () => {
     const world = last().after(5000).votes(B, "alive");
     const shown = () => findings(statusOf(world, world.nowMs, COUNCIL));
