@@ -9,7 +9,7 @@ import { findObjectText } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
 import { TextColumns } from "../../store/sqlite/text-columns.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
-import { isChangeList } from "./dropped-jobs.ts";
+import { findingDroppedJobs, isChangeList } from "./dropped-jobs.ts";
 import { InnerPromises } from "./inner-promises.ts";
 import type { SlipLog } from "./slip-log.ts";
 import { dropsStatement } from "./source/source-text.ts";
@@ -42,6 +42,8 @@ interface Call {
   hasChanged: boolean;
   /** Statements that it has prepared and not run. */
   unused: number;
+  /** The text of one of those; `null`: unknown. */
+  unusedSql: string | null;
   /** Iterators over its changes that nobody has asked for a row. Such a change has not run. */
   unasked: number;
   /** Whether the log has an error of its promises. */
@@ -118,6 +120,7 @@ export class CheckedDbs {
       hasInserted: false,
       hasChanged: false,
       unused: 0,
+      unusedSql: null,
       unasked: 0,
       isTold: false,
       promises: null,
@@ -130,7 +133,8 @@ export class CheckedDbs {
     CheckedDbs.present = use;
     use.isDone = false;
     try {
-      value = given(this.#wrap(db, call), second);
+      const run = (): Value => given(this.#wrap(db, call), second);
+      value = use.isWrite ? findingDroppedJobs(run) : run();
     } catch (error) {
       explainOtherLibrary(error);
       throw error;
@@ -163,8 +167,8 @@ export class CheckedDbs {
   }
 
   /** A loop over an empty list leaves its statement unused, too, so the text of the function decides. */
-  #lookForDropped({ given, request, unasked }: Call, trace: CallTrace): void {
-    if (unasked > 0 || dropsStatement(String(given))) this.#slips.unrun(placeOfCall(trace, null), request);
+  #lookForDropped({ given, request, unasked, unusedSql }: Call, trace: CallTrace): void {
+    if (unasked > 0 || dropsStatement(String(given))) this.#slips.unrun(placeOfCall(trace, null), request, unusedSql);
   }
 
   #isSuspect(given: Call["given"], isWrite: boolean): boolean {
@@ -203,9 +207,11 @@ export class CheckedDbs {
     let isUsed = false;
     call.hasUsedDb = true;
     call.unused += 1;
+    call.unusedSql ??= sql;
     const checked = <Result>(run: (...parameters: Values) => Result, dropsRows = false) => {
       const callee = (...parameters: Values): Result => {
         if (!isUsed) call.unused -= 1;
+        if (call.unusedSql === sql) call.unusedSql = null;
         isUsed = true;
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);

@@ -22,6 +22,8 @@ interface Watch {
   /** What is to be checked when each job has returned. */
   readonly checks: WeakMap<object, (() => void)[]>;
   readonly places: Set<string | null>;
+  /** What is to be checked when the function of a write has returned. Absent: none runs. */
+  ofWrite?: (() => void)[] | undefined;
 }
 
 /** An application may bring its own copy of this module. */
@@ -65,9 +67,25 @@ export function watchStatement(statement: readonly unknown[], name: string, { ca
     const cure = job === null ? "Call addJob(db, commit, name, data) in pool.write" : "Pass it to complete";
     watch.tell({ place, reason: `newJob only returns the statement that adds ${name}. ${cure}` });
   };
+  if (job === null && watch.ofWrite !== undefined) return void watch.ofWrite.push(check);
   if (job === null) return void setImmediate(check);
   checks.push(check);
   watch.checks.set(job, checks);
+}
+
+/** Runs the function of a write. Storing its result reads the SQL of a statement in it, which would count as a use. */
+export function findingDroppedJobs<Value>(run: () => Value): Value {
+  const watch = shared[KEY];
+  if (watch === undefined) return run();
+  const [outer, checks] = [watch.ofWrite, [] as (() => void)[]];
+  watch.ofWrite = checks;
+  try {
+    const value = run();
+    for (const check of checks) check();
+    return value;
+  } finally {
+    watch.ofWrite = outer;
+  }
 }
 
 /** Call it in a job whose function has returned. */

@@ -228,10 +228,11 @@ export class SlipLog {
     if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
-  /** No error, because programs may rely on it. */
-  unrun(place: string | null, request: string | null): void {
-    const reason = "the function of pool.write prepares a statement and drops it. Call .run() on it";
-    if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
+  /** No error, because programs may rely on it. The place may be in a helper of all writes, so the SQL tells them apart. */
+  unrun(place: string | null, request: string | null, sql: string | null): void {
+    const which = sql === null ? "it" : `"${sql.trim().slice(0, MAX_LETTERS)}"`;
+    const reason = `the function of pool.write prepares a statement and drops it. Call .run() on ${which}`;
+    if (this.#isNew(place, `${CHANGE_DROPPED} ${which}`)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
   /** No error, because the write may be one that can be repeated. */

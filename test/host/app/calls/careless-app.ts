@@ -367,6 +367,12 @@ export default (async (app, options) => {
   app.post("/lost-stream", async () => void createWriteStream("/dev/full").end("a"));
   app.get("/nan", (request) => pool.read(request, (db) => db.prepare("select ? as n").all(Number("x"))));
   app.get("/exec", (request) => pool.read(request, (db) => (db.exec("select ?"), "ok")));
+  app.get("/returned-job", () => pool.write(null, () => newJob("mail", 1)));
+  app.post("/behind-helper/:name", (request) =>
+    pool.write(request, (db) => {
+      db.prepare(`delete from t where name = '${request.url.slice(-1)}'`);
+    }),
+  );
   app.get("/new-job", async () => (newJob("mail", null), "ok"));
   app.get("/large", (request) => pool.read(request, (db) => db.prepare("select 1 << 60 as id").all()));
   app.get<{ Querystring: Record<string, string> }>("/named", (request) =>

@@ -345,6 +345,12 @@ it.each([
   expect(shown).toContainEqual(expect.stringMatching(new RegExp(`${path}.*${words}`)));
 });
 
+it("the log names each dropped statement of one call of pool.write, by its SQL", async () => {
+  for (const name of ["a", "b", "b"]) await post(`/behind-helper/${name}`);
+  const reasons = logged.filter(({ msg }) => msg.includes("has not run")).map((line) => JSON.stringify(line));
+  expect(reasons).toEqual([expect.stringContaining("name = 'a'"), expect.stringContaining("name = 'b'")]);
+});
+
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(
   "a failed write without `await` makes its request fail: %s",
   async (path) => {
@@ -488,6 +494,7 @@ it.each([
   ["/rowid", "all(", "before this function had inserted"],
   ["/exec", "exec(", "too few values"],
   ["/new-job", "newJob(", "was not added"],
+  ["/returned-job", "newJob(", "was not added"],
 ])("the log names the line of a mistake that does not make the request fail: %s", async (path, call, what) => {
   const answer = await fetch(`${careless.address}${path}`);
   expect(answer.status).toBe(200);
