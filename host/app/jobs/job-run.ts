@@ -7,7 +7,13 @@ import type { Query, WorkerPool } from "../app-worker.ts";
 import type { Slip } from "../calls/pool-calls.ts";
 import { currentJob, runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
-import { findDroppedJobs, findEmptiedResult, findRepeatedStep, findReturnedStatement } from "../calls/dropped-jobs.ts";
+import {
+  findDroppedJobs,
+  findEmptiedResult,
+  findRepeatedStep,
+  findReturnedStatement,
+  isChangeList,
+} from "../calls/dropped-jobs.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -64,6 +70,8 @@ export class JobRun {
   /** Steps that were called, and whose work has not begun. After the end of the job it never would. */
   readonly #waiting = new Map<string, { readonly reading: Promise<unknown>; readonly ended: number }>();
   #endedSteps = 0;
+  /** A statement that a step has returned. The job may still pass it to `complete`. */
+  #statementOfStep: unknown = null;
   /** Steps that have not ended. */
   readonly #working = new Set<Promise<unknown>>();
   /** Why this attempt may do nothing more; `null`: it may. */
@@ -155,7 +163,8 @@ export class JobRun {
         try {
           const result: unknown = await calls.enter(() => run(job));
           findDroppedJobs(currentJob());
-          if (this.#end === null) findReturnedStatement(name, result, this.#options.declaredAt);
+          if (this.#end === null)
+            findReturnedStatement(name, this.#statementOfStep ?? result, this.#options.declaredAt);
           this.calls.findUnawaited();
         } catch (error) {
           calls.findSlip(error);
@@ -257,7 +266,9 @@ export class JobRun {
         throw isNotOwner(error) ? this.#wrong(`step ${title} ended, but ${this.#over ?? LOST}`) : error;
       },
     );
-    return JSON.parse(text) as Result;
+    const kept: unknown = JSON.parse(text);
+    if (isChangeList(kept)) this.#statementOfStep = kept;
+    return kept as Result;
   }
 
   #textOf(title: string, result: unknown): string {

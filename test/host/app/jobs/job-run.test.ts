@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import type { WorkerPool } from "../../../../host/app/app-worker.ts";
 import { onDroppedJob } from "../../../../host/app/calls/dropped-jobs.ts";
+import { newJob } from "../../../../host/app/jobs/add-job.ts";
 import { JobEnds } from "../../../../host/app/jobs/job-ends.ts";
 import { JobRun } from "../../../../host/app/jobs/job-run.ts";
 import type { Job, RunningJob } from "../../../../host/app/jobs/job.ts";
@@ -194,4 +195,21 @@ test("a step that returns the response of fetch is named", async () => {
     .then(() => (isDone = true));
   await until(() => kept.clock.pass(10).then(() => isDone));
   expect(reasons).toEqual([expect.stringContaining("step charge of job pay has returned a Response")]);
+});
+
+test.each([
+  [false, ["job pay or a step of it has returned it. Pass it to complete"]],
+  [true, []],
+])("a newJob that a step returns is named unless complete gets it: %s", async (completes, expected) => {
+  const reasons: string[] = [];
+  onDroppedJob(({ reason }) => void reasons.push(reason), { hasHandlers: false });
+  const { kept, run } = attempt(() => undefined);
+  let isDone = false;
+  const work = async ({ step, complete }: RunningJob): Promise<void> => {
+    const statement = await step("next", () => newJob("mail", 1));
+    if (completes) await complete(statement);
+  };
+  void run.perform({ run: work }).then(() => (isDone = true));
+  await until(() => kept.clock.pass(10).then(() => isDone));
+  expect(reasons).toEqual(expected);
 });
