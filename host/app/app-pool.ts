@@ -287,10 +287,12 @@ export class AppPool implements Pool {
   }
 
   #requireScope(request: FastifyRequest | undefined): RequestScope {
-    if (request === undefined)
+    if (typeof request !== "object") {
+      const found = request === undefined ? "undefined" : `a ${typeof request}`;
       throw misuse(
-        "the first argument of a write or read must be a request of this server, or a string such as a key. It is undefined",
+        `the first argument of a write or read must be a request of this server, or a string such as a key. It is ${found}`,
       );
+    }
     const scope = this.scopeOf(request);
     if (scope === null)
       throw misuse("the first argument of a write or read must be a request of this server or a string");

@@ -52,12 +52,14 @@ export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFil
       unnamed.named();
       return files.put(db, commit, place, content);
     }),
-    delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) =>
-      files.delete(db, commit, checkedPlace("delete(db, commit, place)", place)),
-    ),
-    clear: checked("clear", (...[db, commit, folder, most]: Parameters<Files["clear"]>) =>
-      files.clear(db, commit, checkedText("clear(db, commit, folder, most)", "folder", folder), most),
-    ),
+    delete: checked("delete", (...[db, commit, place]: Parameters<Files["delete"]>) => {
+      if (place === undefined) throw misuse("pool.files.delete takes three arguments: db, commit and the place");
+      return files.delete(db, commit, checkedPlace("delete(db, commit, place)", place));
+    }),
+    clear: checked("clear", (...[db, commit, folder, most]: Parameters<Files["clear"]>) => {
+      if (typeof commit === "string") throw misuse("pool.files.clear takes db and commit before the folder");
+      return files.clear(db, commit, checkedText("clear(db, commit, folder, most)", "folder", folder), most);
+    }),
     find: checked("find", (...[db, place]: Parameters<Files["find"]>) =>
       files.find(db, checkedPlace("find(db, place)", place)),
     ),

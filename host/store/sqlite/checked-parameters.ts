@@ -55,7 +55,9 @@ export function explainExtraValues(error: unknown, sql: string): void {
   const [name] = names;
   const advice =
     name === undefined
-      ? "A ? between quotes is no place"
+      ? sql.split("?").length - 1 > values && /['"]/.test(sql)
+        ? "A ? between quotes is no place"
+        : "Pass one value for each of them"
       : /^\$\d+$/.test(name)
         ? `Write ${name.replace("$", "?")} for ${name}`
         : `Pass the value of ${name} in an object, as { ${name.slice(1)} }`;

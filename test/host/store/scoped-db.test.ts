@@ -140,6 +140,7 @@ describe("a statement", () => {
   it.each([
     ["select $1", "which are 0. Write ?1 for $1"],
     ["select :id", "Pass the value of :id in an object, as { id }"],
+    ["select 'a'", "which are 0. Pass one value for each of them"],
     ["select '%?%'", "A ? between quotes is no place"],
   ])("says what to change if %s has no place for its value", (sql, advice) => {
     const error = errorOf(replicas.write((db) => void db.prepare(sql).get(7)));

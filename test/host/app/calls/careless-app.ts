@@ -391,6 +391,9 @@ export default (async (app, options) => {
   });
   app.get("/half-range", () => pool.files.read({ sha256: "a", bytes: 5 }, { start: 1 } as never));
   app.get("/rowid", (request) => pool.read(request, (db) => db.prepare("select last_insert_rowid()").all()));
+  // @ts-expect-error -- the mistake
+  app.post("/no-commit", (request) => pool.write(request, (db) => pool.files.delete(db, { folder: "f", path: "x" })));
+  app.post("/number-key", () => pool.write(7 as never, () => null));
   app.get("/no-folder", (request) => pool.read(request, (db) => pool.files.find(db, { path: "x" } as never)));
   app.get("/number", (request) => pool.read(request, (db) => pool.files.find(db, { folder: "f", path: 1 as never })));
   app.post("/number-name", (request) => pool.write(request, 7 as never, (db) => db.prepare(INSERT).run("seven")));

@@ -526,6 +526,8 @@ it.each([
   ["POST", "/bigint", "pool.write", "returned a bigint as `total`, which JSON cannot hold. Return String(value)"],
   ["POST", "/promise-inside", "pool.write", "`token` is a promise. Is an `await` missing?"],
   ["POST", "/put", "pool.files.put", "pool.files.put got a promise. Is an `await` missing?"],
+  ["POST", "/no-commit", "pool.files.delete", "takes three arguments: db, commit and the place"],
+  ["POST", "/number-key", "pool.write", "or a string such as a key. It is a number"],
   ["GET", "/no-folder", "pool.files.find", "needs a place as { folder, path }"],
   ["GET", "/number", "pool.files.find", "needs a text as path, and got number"],
   ["POST", "/number-name", "pool.write", "the name of a write is a text: pass String(id)"],
