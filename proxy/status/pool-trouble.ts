@@ -6,6 +6,7 @@ import { quorumOf } from "../core/failover/decide-takeover.ts";
 import { poolReportOf, worksElsewhere, type PoolView } from "../core/failover/pool-view.ts";
 import { judgePrimary } from "../core/failover/primary-opinion.ts";
 import { poolInputs } from "../core/failover/takeover-permission.ts";
+import type { HostHealth } from "../core/health/host-health.ts";
 import { peerOpinionsOf, type ProxyState, type Rules } from "../core/step.ts";
 import { causeText } from "./cause-text.ts";
 
@@ -30,7 +31,7 @@ export function poolTrouble(
   able: boolean,
 ): PoolTrouble | null {
   const { incident, order, opinion, fence } = view;
-  if (view.state === "waiting" && fence === null && isStillOpened(view.pool, state))
+  if (view.state === "waiting" && fence === null && isStillOpened(view.pool, [...state.hosts.values()]))
     return { text: STILL_OPENED, awaits: null };
   const isAccused = opinion === "sick" || opinion === "lost";
   // An order from before the maintenance is still carried out.
@@ -64,10 +65,8 @@ function hasRestarted({ fence }: PoolView, { hosts }: ProxyState): boolean {
 }
 
 /** A host opens few pools at a time, so the last of many new ones waits long. One that lacks its vault opens none. */
-function isStillOpened(pool: PoolId, { hosts }: ProxyState): boolean {
-  const reports = [...hosts.values()].flatMap(({ verdict, report }) =>
-    verdict.type === "down" ? [] : (report?.body ?? []),
-  );
+function isStillOpened(pool: PoolId, hosts: readonly (HostHealth | undefined)[]): boolean {
+  const reports = hosts.flatMap((host) => (host?.verdict.type === "down" ? [] : (host?.report?.body ?? [])));
   return reports.length > 0 && reports.every((report) => isOpening(report, pool) && vaultWaitOf(report) === null);
 }
 
@@ -110,6 +109,7 @@ function awaitedHost(
   const awaited = `it waits for ${fence.owner}, which ${deedOf(view, state)}, in epoch ${fence.epoch}`;
   const says = (text: string): PoolTrouble => ({ text: `${awaited}${text}`, awaits: fence.owner });
   if (kept !== null) return says(`. ${kept}`);
+  if (isStillOpened(pool, [state.hosts.get(fence.owner as NodeId)])) return { text: STILL_OPENED, awaits: fence.owner };
   const peers = peerOpinionsOf(state, nowMs, rules);
   const { hosts } = poolInputs({ hosts: state.hosts, peers, nowMs, pausedUntilMs: null, decisions }, view);
   const opinion = judgePrimary(view, hosts, nowMs, rules.settings);

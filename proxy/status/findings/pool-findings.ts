@@ -287,7 +287,7 @@ function awaitingLine(pool: PoolStatus, awaits: string, hosts: readonly HostStat
     reason === "data-unreachable" || reason === "awaits-vault" || (health === "suspect" && reason === "rejected");
   const first = runs
     ? `${awaits} runs: correct what keeps the proxies from using it`
-    : `${reason === "starting" ? "wait for" : "start"} ${awaits}, or see its log`;
+    : `${reason === "starting" || health === "up" ? "wait for" : "start"} ${awaits}, or see its log`;
   const follows = [[...(runs ? [trouble.node(awaits)] : []), trouble.maintenance]];
   return passingError(SUBJECT, `pool ${pool.id} is not served: ${pool.trouble}`, `${first}. ${others}`, { follows });
 }

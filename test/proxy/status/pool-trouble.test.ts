@@ -27,6 +27,13 @@ test("the status names the last primary, and when another host may follow, after
   expect(statusOf(world).pools[0]).toMatchObject({ awaits: null });
 });
 
+test("no cure starts a last primary that runs, and has not opened the pool yet", () => {
+  const world = allRestarted().heard(A, { ...report(A), pools: [], opening: ["main"] });
+  const [line] = findings(statusOf(world))[0]?.lines ?? [];
+  expect(line).toMatchObject({ text: "pool main is not served: hosts are still opening it" });
+  expect(line?.mend).toMatch(/^wait: /);
+});
+
 test("the status promises no takeover where no other host could take the pool over", () => {
   const world = new World();
   for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 7), unfit: "an older schema" }));
