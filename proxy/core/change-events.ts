@@ -81,6 +81,8 @@ export type ChangeEvent =
       readonly isHandedOver?: true;
       /** The host that this proxy has missed serves on in its term, so nobody has taken over. */
       readonly isSameTerm?: true;
+      /** This proxy has never seen the pool served, and the host that it has waited for serves it again. */
+      readonly isResumed?: true;
     };
 
 export type ServedEvent = Extract<ChangeEvent, { readonly type: "served" }>;
@@ -214,7 +216,9 @@ export function poolEvents(
     const planned = phases !== null && isHandover && ({ isHandedOver: true } as const);
     const isOld = before.incident !== null && after.fenceSinceMs <= before.incident.detectedMs;
     const same = isOld && before.fence?.id === claim.fence.id && ({ isSameTerm: true } as const);
-    events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases, ...planned, ...same });
+    const isResumed = before.claim === null && before.incident?.owner === claim.host;
+    const marks = { ...planned, ...(same || (isResumed && ({ isResumed } as const))) };
+    events.push({ type: "served", pool, host: claim.host, epoch: after.epoch, phases, ...marks });
   }
   return events;
 }

@@ -79,7 +79,7 @@ export function takeoverNotice(
   if (!followsLoss(event)) return null;
   const { pool, host, epoch, phases } = event;
   // A host that stops hands its pools over.
-  if (host === before || phases.cause.startsWith("not serving")) return null;
+  if (host === before || event.isResumed === true || phases.cause.startsWith("not serving")) return null;
   // In an epoch between them another host had the pool, and failed before it served.
   const failed =
     epoch > lastEpoch + 1 ? "another host, which had it in between," : (before ?? "the host that served it");

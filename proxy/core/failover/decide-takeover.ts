@@ -211,7 +211,8 @@ function startIncident(
     return isOfLaterHost ? { ...view, incident: { ...view.incident, laterCause: cause } } : view;
   }
   const seenAtMs = Math.max(0, Math.round(troubleMs + peers.wallAheadMs));
-  const incident: LossIncident = { cause, troubleMs, seenAtMs, detectedMs: nowMs, agreedMs: null, orderedMs: null };
+  const began = { cause, troubleMs, seenAtMs, ...(view.fence && { owner: view.fence.owner }) };
+  const incident: LossIncident = { ...began, detectedMs: nowMs, agreedMs: null, orderedMs: null };
   return { ...view, incident };
 }
 

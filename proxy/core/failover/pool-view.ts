@@ -74,6 +74,8 @@ export interface LossIncident {
   /** What is wrong with a host that has written a fence since, and has not served. An order against that host names it. */
   readonly laterCause?: string;
   readonly troubleMs: number;
+  /** Owner of the newest fence at that time. Absent: unknown. */
+  readonly owner?: string;
   /** Wall time of the first sign, for people. */
   readonly seenAtMs: number;
   readonly detectedMs: number;

@@ -259,6 +259,7 @@ describe("a proxy that sees the takeover of another proxy's order", () => {
 
   it.each([
     ["the same host goes on in its term", A, 2, 0],
+    ["the same host serves again after a restart", A, 3, 0],
     ["another host has taken over", B, 3, 1],
   ] as const)(
     "tells people nothing false if it has missed the primary since its start, and %s",
