@@ -55,10 +55,11 @@ export class DoubtfulKeys {
     const flaw = flawOf(key, request) ?? this.#otherUse(key, isReplay, use);
     const place = flaw !== null || isReplay ? findPlace() : null;
     if (place === null || this.#places.get(place) === null || this.#places.size >= MAX_PLACES) return;
+    const collision = flaw === null ? collisionInSource(key, place) : null;
     // A write at each start has one replay.
-    if (flaw === null && request === null && !use.attempt && this.#places.get(place) !== key)
+    if ((flaw ?? collision) === null && request === null && !use.attempt && this.#places.get(place) !== key)
       return void this.#places.set(place, key);
-    const why = flaw ?? flawInSource(key, place);
+    const why = flaw ?? flawInSource(key, place) ?? collision;
     // After a retry another request or job may still bring the same key.
     if (why !== null || (request === null && !use.attempt)) this.#places.set(place, null);
     if (why === null) return;
@@ -108,6 +109,18 @@ function flawInSource(key: string, place: string): string | null {
   const words = new Set(sourceOfKey(place).match(/(?<![.\w])\w+/g));
   const counter = [...sourceAt(place).matchAll(COUNTER)].find(([, name = ""]) => words.has(name))?.[1];
   return counter === undefined ? null : `comes from ${counter}, which begins anew after a restart or a takeover`;
+}
+
+/** A key for a day or a minute is shorter, and repeats on purpose. */
+const MILLISECONDS = /(?<!\d)\d{13}(?!\d)/;
+/** Constant text and one counter, such as `msg ${n++}` or "msg " + ++n. */
+const ONLY_COUNTER = /^\s*(?:`[^`$]*\$\{|["'][^"']*["'] ?\+ ?|String\()(?:\+\+\w+|\w+\+\+)(?:\}[^`$]*`|\))?\s*$/;
+
+/** Returns why different writes get the key that has just repeated, as messages of a WebSocket do. */
+function collisionInSource(key: string, place: string): string | null {
+  const source = sourceOfKey(place);
+  if (MILLISECONDS.test(key) && source.includes("Date.now(")) return "comes from the time, which two writes can share";
+  return ONLY_COUNTER.test(source) ? "comes from a counter, which begins anew" : null;
 }
 
 /** Whether the file of the place has the text as a constant. */

@@ -48,3 +48,17 @@ test.each([
   expect(reasons.filter((reason) => reason.includes("comes from n, which begins anew"))).toEqual(reasons);
   expect(reasons).toHaveLength(count);
 });
+
+test.each([
+  ["String(Date.now())", "1799427600000", ["comes from the time"]],
+  ["`day ${Math.floor(Date.now() / DAY_MS)}`", "day 20826", []],
+  ["`msg ${n++}`", "msg 0", ["comes from a counter"]],
+  ["`${client.id} ${n++}`", "ann 0", []],
+])("the first repetition of the key %s of a message is named if different writes share it", (source, key, words) => {
+  const file = join(folder, `${key}.ts`);
+  writeFileSync(file, `await pool.write(${source}, insert);`);
+  const reasons: string[] = [];
+  const keys = new DoubtfulKeys(({ reason }) => void reasons.push(reason));
+  for (const isReplay of [false, true]) keys.written(key, isReplay, () => `${file}:1:1`, { work: "insert" });
+  expect(reasons).toEqual(words.map((text) => expect.stringContaining(text)));
+});
