@@ -99,7 +99,10 @@ export function observe(
     const known = before.get(notice.about);
     const isSame = known !== undefined && (known.due.size > 0 || isThere(known, nowMs));
     const [sinceMs, due] = isSame ? [known.sinceMs, known.due] : [beginOf(notice, before, nowMs), new Map()];
-    after.set(notice.about, { notice, sinceMs, goneMs: null, due });
+    // After a cut, a proxy hears the others before the rest recovers. Its all-clear must keep "may be cut off".
+    const isReserved = due.size > 0 && known?.notice.headline.endsWith(`: ${notice.headline}`) === true;
+    const headline = isReserved ? known.notice.headline : notice.headline;
+    after.set(notice.about, { notice: { ...notice, headline }, sinceMs, goneMs: null, due });
   }
   return new Map([...after].slice(-MAX_MATTERS));
 }

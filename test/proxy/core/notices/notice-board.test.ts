@@ -1,6 +1,6 @@
 /** Proxies agree on who tells people, while any of them dies, restarts or is cut off. The clock and the exchange are the test's. */
 import { describe, expect, it } from "vitest";
-import type { Notice } from "../../../../proxy/core/notices/matter.ts";
+import { observe, type Notice } from "../../../../proxy/core/notices/matter.ts";
 import {
   happened,
   hasFailed,
@@ -108,6 +108,16 @@ class Site {
 
 const BEGUN = "begun: No host serves.";
 const OVER = "over: No host serves.";
+
+it.each([
+  [true, "proxy-1 may be cut off from the others, and sees: No host serves."],
+  [false, "No host serves."],
+])("a matter keeps the reservation of a cut-off proxy if it was told so: %s", (isTold, headline) => {
+  const reserved = { ...DOWN, headline: `proxy-1 may be cut off from the others, and sees: ${DOWN.headline}` };
+  const matter = { notice: reserved, sinceMs: 0, goneMs: null, due: new Map(isTold ? [[MAIL, 1]] : []) };
+  const after = observe(new Map([[DOWN.about, matter]]), [DOWN], { isMoving: false }, 70_000);
+  expect(after.get(DOWN.about)?.notice.headline).toBe(headline);
+});
 
 describe("two proxies", () => {
   it("tell once that something lasts, and once that it is over", () => {
