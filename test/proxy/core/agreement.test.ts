@@ -340,7 +340,7 @@ describe("the last proxy of three", () => {
     const world = last().after(5000).votes(B, "alive");
     const seen = statusOf(world, world.nowMs, COUNCIL);
     const proxies = seen.proxies.map((one) => (one.id === P2 ? { ...one, health: "up" as const } : one));
-    const pools = seen.pools.flatMap((one) => [one, { ...one, id: `${one.id}-2` as typeof one.id, trouble: null }]);
+    const pools = seen.pools.flatMap((one) => [one, { ...one, id: `${one.id}-2`, trouble: null }]);
     const shown = findings({ ...seen, proxies, pools });
     expect(shown[0]?.headline).toBe("The primary of main works, but does not answer here.");
     expect(JSON.stringify(shown)).not.toMatch(/systemctl|This machine is cut off/);
