@@ -111,7 +111,7 @@ export function findReturnedStatement(name: string, result: unknown, declaredAt:
   watch.places.add(name);
   watch.tell({
     place: declaredAt && placeOfProperty(declaredAt, name),
-    reason: `job ${name} or a step of it has returned it. Pass it to complete`,
+    reason: `job ${name} has returned it, at its end or from a step. Pass it to complete`,
     kind: "change",
   });
 }

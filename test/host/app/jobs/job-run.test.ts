@@ -198,7 +198,7 @@ test("a step that returns the response of fetch is named", async () => {
 });
 
 test.each([
-  [false, ["job pay or a step of it has returned it. Pass it to complete"]],
+  [false, ["job pay has returned it, at its end or from a step. Pass it to complete"]],
   [true, []],
 ])("a newJob that a step returns is named unless complete gets it: %s", async (completes, expected) => {
   const reasons: string[] = [];
