@@ -25,7 +25,7 @@ import { NO_SCHEMA } from "../../store/schema/schema-entries.ts";
 
 /** What SQLite, jobs and files say then. */
 const LACKS_TABLES = /^no such table: \S+$|(?:Add jobTables to its|add `fileTables` to the application's) schema$/;
-/** What Fastify's serializer says, without the word "response". */
+/** What Fastify's serializer says, without the word "response". An application may use the same words for its clients. */
 const LACKS_FIELD = /^"[^"]*" is required!$/;
 
 export const SLIP_FAILED = "an await or a catch is missing: a call failed, and nobody handled that";
@@ -107,7 +107,7 @@ export class SlipLog {
   explain(error: unknown): void {
     if (!this.#hasSchema && error instanceof Error && LACKS_TABLES.test(error.message))
       error.message += `. The application ${NO_SCHEMA}`;
-    if (error instanceof Error && LACKS_FIELD.test(error.message))
+    if (error instanceof Error && "serialization" in error && LACKS_FIELD.test(error.message))
       error.message += " The response lacks this field of the route's schema. A write's result is in its `value`";
   }
 

@@ -207,6 +207,12 @@ it.each<[string, (pool: Pool) => unknown]>([
   expect(JSON.stringify(lines)).toContain("schema. The application exports no schema");
 });
 
+it("an error of the application keeps its message if that reads like one of the serializer", () => {
+  const error = new Error('"name" is required!');
+  new SlipLog(log, { hasSchema: true }).explain(error);
+  expect(error.message).toBe('"name" is required!');
+});
+
 it("an async listener that fails is logged, and ends no host", async () => {
   const access = new FakePoolAccess();
   // oxlint-disable-next-line typescript/no-misused-promises -- applications fill their caches so
