@@ -48,8 +48,11 @@ async function exported(order: PoolOrder): Promise<PoolOrder> {
 
 /** `isLost`: the vault has the pool, and no configuration. @throws {HotspareError} HS_USAGE, and as `requireForgettable` */
 async function forgettable(given: Order): Promise<{ readonly order: PoolOrder; readonly isLost: boolean }> {
-  if (isUnknown(given) && (await isInVault(given))) return { order: onPool(given), isLost: true };
-  const order = onKnownPool(given, SOON);
+  const isFound = isUnknown(given) && (await isInVault(given));
+  // `pool attach --from` may have finished its copy meanwhile, and this command must not export a pool that serves.
+  const present = isFound ? { ...given, snapshot: await given.client.requireSnapshot() } : given;
+  if (isFound && isUnknown(present)) return { order: onPool(present), isLost: true };
+  const order = onKnownPool(present, SOON);
   requireForgettable(order);
   return { order, isLost: false };
 }
@@ -57,6 +60,7 @@ async function forgettable(given: Order): Promise<{ readonly order: PoolOrder; r
 const isUnknown = ({ subject, snapshot, client }: Order): boolean =>
   snapshot.hosts.every(({ report }) => report?.pools.every(({ pool }) => pool !== subject) !== false) &&
   client.config.pools.every(({ id }) => id !== subject) &&
+  poolDecisions(snapshot.decisions).added.every(({ id }) => id !== subject) &&
   !poolDecisions(snapshot.decisions).forgotten.includes(subject);
 
 /** Hosts look only every ten minutes. `status` looks itself, and this command must accept what that one names. */

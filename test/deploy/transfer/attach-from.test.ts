@@ -250,6 +250,24 @@ test("an interrupted copy can be forgotten before a host has noticed it", async 
   expect(poolDecisions(nodes.decisions).forgotten).toEqual(["orders"]);
 });
 
+test("a pool that is served by the time that forget has found it in the vault is not exported", async () => {
+  beforeCalls("sync", () => Promise.reject(new Error("interrupted")));
+  await attachFrom(...NEW).catch(() => undefined);
+  expect([here().length > 0, told()]).toEqual([true, []]);
+  // The command looks once for its plan, and once before it decides.
+  let looks = 0;
+  const list = Reflect.get(ThreadedVault.prototype, "list");
+  vi.spyOn(ThreadedVault.prototype, "list").mockImplementation(function (this: ThreadedVault, name) {
+    if (name === "pools" && (looks += 1) === 2) {
+      owners["orders"] = "host-a";
+      report();
+    }
+    return list.call(this, name);
+  });
+  expect((await nodes.run(["pool", "forget", "orders", "--yes"])).code).not.toBe(0);
+  expect([looks, told()]).toEqual([2, []]);
+});
+
 describe("pool attach refuses before it copies anything:", () => {
   const cases: readonly (readonly [string, readonly string[], number, string])[] = [
     ["nothing said of a new one", ["--pool", "main"], 64, "Use --route"],
