@@ -40,16 +40,20 @@ interface Call {
   hasInserted: boolean;
   /** Whether a statement of it has changed a row while the response had no such status. */
   hasChanged: boolean;
-  /** Statements that it has prepared and not run. */
-  unused: number;
-  /** The text of one of those; `null`: unknown. */
-  unusedSql: string | null;
+  /** Statements that it has prepared and not run; `null`: its text shows none that it drops. */
+  readonly unused: Set<Unrun> | null;
   /** Iterators over its changes that nobody has asked for a row. Such a change has not run. */
-  unasked: number;
+  unasked: Set<Unrun> | null;
   /** Whether the log has an error of its promises. */
   isTold: boolean;
   /** `null`: there is no reason to watch them. */
   promises: InnerPromises | null;
+}
+
+/** A statement that has not run so far. */
+interface Unrun {
+  readonly sql: string;
+  readonly trace: CallTrace;
 }
 
 /** So often a statement's calls are traced, which takes some microseconds: the application may mean it. */
@@ -91,6 +95,8 @@ export class CheckedDbs {
   readonly #traces = new Map<string, number>();
   /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
   readonly #late = new Set<string>();
+  /** By the text of a write's function: whether it prepares a statement and drops it. */
+  readonly #drops = new Map<string, boolean>();
   readonly #isOfUser: boolean;
   #objectTexts = 0;
   #noTexts = 0;
@@ -119,9 +125,8 @@ export class CheckedDbs {
       hasUsedDb: false,
       hasInserted: false,
       hasChanged: false,
-      unused: 0,
-      unusedSql: null,
-      unasked: 0,
+      unused: use.isWrite && this.#isOfUser && this.#dropsStatement(String(given)) ? new Set() : null,
+      unasked: null,
       isTold: false,
       promises: null,
     };
@@ -159,7 +164,7 @@ export class CheckedDbs {
     // The store undoes a write that returns a reply.
     if (use.trace && call.hasChanged && call.hasRefused() && !COUNTED.has(use.status?.()) && !isThenable(value))
       this.#slips.refusedAfterChange(placeOfCall(use.trace, null), use.request);
-    if (use.trace && use.isWrite && call.unused > 0) this.#lookForDropped(call, use.trace);
+    if (use.trace && use.isWrite && (call.unused ?? call.unasked) !== null) this.#lookForDropped(call, use.trace);
     if (use.trace && use.isWrite && !call.hasUsedDb && isSql(value))
       this.#slips.returnedSql(placeOfCall(use.trace, null), use.request);
     use.isDone = !(value instanceof Promise);
@@ -167,8 +172,17 @@ export class CheckedDbs {
   }
 
   /** A loop over an empty list leaves its statement unused, too, so the text of the function decides. */
-  #lookForDropped({ given, request, unasked, unusedSql }: Call, trace: CallTrace): void {
-    if (unasked > 0 || dropsStatement(String(given))) this.#slips.unrun(placeOfCall(trace, null), request, unusedSql);
+  #dropsStatement(source: string): boolean {
+    if (this.#drops.size >= MAX_STATEMENTS) return this.#drops.get(source) ?? false;
+    return this.#drops.getOrInsertComputed(source, dropsStatement);
+  }
+
+  /** Of several unused statements one may be that of such a loop, so the log then names their write. */
+  #lookForDropped({ request, unused, unasked }: Call, ofWrite: CallTrace): void {
+    const [first, second] = (unasked?.size ? unasked : unused) ?? [];
+    if (first === undefined) return;
+    const { trace, sql } = second === undefined ? first : { trace: ofWrite, sql: null };
+    this.#slips.unrun(placeOfCall(trace, null), request, sql);
   }
 
   #isSuspect(given: Call["given"], isWrite: boolean): boolean {
@@ -197,22 +211,19 @@ export class CheckedDbs {
         requireText(sql, "prepare");
         if (areValues(values) && this.#missing.find(sql, []) !== null)
           throw new TypeError("db.prepare takes no values, and runs nothing. Use db.prepare(sql).run(values)");
-        return this.#statement(sql, db, call);
+        return this.#statement(sql, db, call, prepare);
       });
     return { prepare, exec };
   }
 
-  #statement(sql: string, db: Db, call: Call): Statement {
+  #statement(sql: string, db: Db, call: Call, prepare: Db["prepare"]): Statement {
     const statement = db.prepare(sql);
-    let isUsed = false;
     call.hasUsedDb = true;
-    call.unused += 1;
-    call.unusedSql ??= sql;
+    const unrun = call.unused === null ? null : { sql, trace: traceCall(prepare) };
+    if (unrun !== null) call.unused?.add(unrun);
     const checked = <Result>(run: (...parameters: Values) => Result, dropsRows = false) => {
       const callee = (...parameters: Values): Result => {
-        if (!isUsed) call.unused -= 1;
-        if (call.unusedSql === sql) call.unusedSql = null;
-        isUsed = true;
+        if (unrun !== null) call.unused?.delete(unrun);
         const result = this.#guard(call, () => run(...parameters));
         this.#look(sql, parameters, callee);
         if (this.#isOfUser) this.#lookForObjects(sql, parameters, callee);
@@ -225,10 +236,13 @@ export class CheckedDbs {
       };
       return callee;
     };
+    const iterate: Statement["iterate"] = checked((...parameters) =>
+      this.#rows(statement.iterate(...parameters), sql, call, iterate),
+    );
     const made = {
       get: checked((...parameters) => statement.get(...parameters)),
       all: checked((...parameters) => statement.all(...parameters)),
-      iterate: checked((...parameters) => this.#rows(statement.iterate(...parameters), sql, call)),
+      iterate,
       run: checked((...parameters) => this.#watched(statement.run(...parameters), sql, call), true),
       toJSON: refuseStatement,
     };
@@ -251,14 +265,12 @@ export class CheckedDbs {
     return Object.defineProperty({ ...result }, "lastInsertRowid", { get, set });
   }
 
-  #rows(rows: IterableIterator<Row>, sql: string, call: Call): IterableIterator<Row> {
+  #rows(rows: IterableIterator<Row>, sql: string, call: Call, iterate: Statement["iterate"]): IterableIterator<Row> {
     // The statement runs only if somebody asks for a row.
-    call.unused += 1;
-    let isUnasked = CHANGES.test(sql);
-    if (isUnasked) call.unasked += 1;
+    const unrun = CHANGES.test(sql) ? { sql, trace: traceCall(iterate) } : null;
+    if (unrun !== null) (call.unasked ??= new Set()).add(unrun);
     const next = (): IteratorResult<Row> => {
-      if (isUnasked) call.unasked -= 1;
-      isUnasked = false;
+      if (unrun !== null) call.unasked?.delete(unrun);
       return this.#guard(call, () => rows.next());
     };
     const made = {

@@ -13,6 +13,7 @@ import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-
 import { OWN_CALLBACK, OWN_CODE, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
 import { freshValueAt } from "./source/fresh-value.ts";
+import { explainMissingObject, IN_ROUTE } from "./source/missing-object.ts";
 import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
 import { fieldOfPromise } from "./source/source-text.ts";
 import { stateOf } from "./inner-promises.ts";
@@ -72,6 +73,8 @@ const FILES_AT_ONCE = 100;
 
 /** Places whose calls end well are named once, and no more of them than this. */
 const MAX_PLACES = 1000;
+/** A helper may prepare many statements at one place, and SQL with values in its text is new each time. */
+const MAX_UNRUN = 10;
 /** Finding the place of a call takes time, so only the first results of a process are looked at. */
 const MAX_RESULTS = 2000;
 /** Of a statement, in the log. */
@@ -92,6 +95,7 @@ export class SlipLog {
   readonly #log: Pick<Log, "error" | "warn">;
   readonly #hasSchema: boolean;
   readonly #places = new Set<string>();
+  readonly #unrun = new Map<string | null, number>();
   #lookups = 0;
   readonly #returns = new Set<string>();
   #results = 0;
@@ -105,6 +109,7 @@ export class SlipLog {
 
   /** The author of an application without a schema sees the `create table`, and misses that `export` is absent. */
   explain(error: unknown): void {
+    explainMissingObject(error, IN_ROUTE);
     if (!this.#hasSchema && error instanceof Error && LACKS_TABLES.test(error.message))
       error.message += `. The application ${NO_SCHEMA}`;
     if (error instanceof Error && "serialization" in error && LACKS_FIELD.test(error.message))
@@ -228,11 +233,14 @@ export class SlipLog {
     if (this.#isNew(place, CHANGE_DROPPED)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
-  /** No error, because programs may rely on it. The place may be in a helper of all writes, so the SQL tells them apart. */
+  /** No error, because programs may rely on it. `sql`: `null` if several statements have not run. */
   unrun(place: string | null, request: string | null, sql: string | null): void {
-    const which = sql === null ? "it" : `"${sql.trim().slice(0, MAX_LETTERS)}"`;
+    const which = sql === null ? "each one" : `"${sql.trim().slice(0, MAX_LETTERS)}"`;
     const reason = `the function of pool.write prepares a statement and drops it. Call .run() on ${which}`;
-    if (this.#isNew(place, `${CHANGE_DROPPED} ${which}`)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
+    const count = this.#unrun.get(place) ?? 0;
+    if (count >= MAX_UNRUN || !this.#isNew(place, `${CHANGE_DROPPED} ${which}`)) return;
+    this.#unrun.set(place, count + 1);
+    this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
   /** No error, because the write may be one that can be repeated. */

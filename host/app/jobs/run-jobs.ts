@@ -6,6 +6,7 @@
 import { rest, sleep } from "../../../shared/clock.ts";
 import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
 import type { AppWorker, AppWorkerOptions, Query, WorkerPool } from "../app-worker.ts";
+import { explainMissingObject, IN_JOB } from "../calls/source/missing-object.ts";
 import { placeOfProperty } from "../calls/source/source-text.ts";
 import type { Row } from "../../store/sqlite/db.ts";
 import type { Slip } from "../calls/pool-calls.ts";
@@ -323,6 +324,7 @@ export class JobRunner {
     error: unknown,
   ): Promise<void> {
     if (this.#options.signal.aborted) return;
+    explainMissingObject(error, IN_JOB);
     const text = failureText(error).slice(0, MAX_ERROR_LETTERS);
     const { onFailure = printFailure, declaredAt = null } = this.#options;
     const place = calls.slip?.place ?? calls.placeOf(error) ?? (declaredAt && placeOfProperty(declaredAt, claim.name));

@@ -1,9 +1,15 @@
 /** Routes of the careless application whose writes commit something other than their response says. */
 import { randomUUID } from "node:crypto";
-import type { App } from "../../../../host/api/public.ts";
+import type { FastifyRequest } from "fastify";
+import type { App, Db } from "../../../../host/api/public.ts";
 
 const INSERT = "insert into t (name) values (?)";
 const BY_NAME = "select * from t where name = ?";
+
+const optionless: App = async (app, { pool }) => {
+  app.post("/optionless", (request) => pool.read(request, () => null));
+  app.post("/other-undefined", (request) => (request.body as { read: () => null }).read());
+};
 
 export const carelessResults: App = async (app, { pool }) => {
   app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
@@ -52,6 +58,33 @@ export const carelessResults: App = async (app, { pool }) => {
     pool.write(request, (given) => {
       const db = given as unknown as Record<"run" | "transaction", () => void>;
       return request.params.method === "run" ? db.run() : db.transaction();
+    }),
+  );
+  const write = async (request: FastifyRequest, change: (db: Db) => void): Promise<string> => {
+    await pool.write(request, change);
+    return "ok";
+  };
+  app.post("/dropped-behind-helper", (request) =>
+    write(request, (db) => {
+      db.prepare("insert into t (name) values ('first')");
+    }),
+  );
+  app.post("/dropped-behind-it-too", (request) =>
+    write(request, (db) => {
+      db.prepare("insert into t (name) values ('second')");
+    }),
+  );
+  app.post("/dropped-beside-loop", (request) =>
+    pool.write(request, (db) => {
+      const insert = db.prepare(INSERT);
+      for (const name of Object.keys(request.query as object)) insert.run(name);
+      db.prepare("delete from t");
+    }),
+  );
+  await app.register(optionless as never);
+  app.post("/unasked-twice", (request) =>
+    pool.write(request, (db) => {
+      for (const name of ["a", "b"]) db.prepare(`${INSERT} returning id`).iterate(name);
     }),
   );
   app.post("/idle-refusal", async (request, reply) => {

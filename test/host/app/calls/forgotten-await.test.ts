@@ -227,7 +227,7 @@ it.each(["/unrun", "/unasked"])(
   "the log names a write that prepares a statement and never runs it: %s",
   async (path) => {
     await post(path);
-    await until(() => logged.some(({ place }) => place?.includes(placeOf(path, "pool.write"))));
+    await until(() => logged.some(({ place }) => place?.includes(placeOf(path, "db.prepare"))));
     expect(logged.at(-1)).toMatchObject({ reason: expect.stringContaining("Call .run()") });
   },
 );
@@ -349,6 +349,13 @@ it("the log names each dropped statement of one call of pool.write, by its SQL",
   for (const name of ["a", "b", "b"]) await post(`/behind-helper/${name}`);
   const reasons = logged.filter(({ msg }) => msg.includes("has not run")).map((line) => JSON.stringify(line));
   expect(reasons).toEqual([expect.stringContaining("name = 'a'"), expect.stringContaining("name = 'b'")]);
+});
+
+it("SQL with values in its text does not fill the log with dropped statements", async () => {
+  for (const name of "cdefghijklmnopqrstuvwxyz") await post(`/behind-helper/${name}`);
+  await post("/unasked-twice");
+  await until(() => logged.some(({ reason }) => reason?.includes("each one")));
+  expect(logged.filter(({ reason }) => reason?.includes("where name")).length).toBeLessThanOrEqual(10);
 });
 
 it.each(["/bad", "/key", "/text", "/raw", "/then"])(

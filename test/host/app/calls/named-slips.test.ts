@@ -31,7 +31,10 @@ it.each([
   ["/id-of-upsert", "that of another row", "lastInsertRowid"],
   ["/id-of-nothing", "that of another row", "lastInsertRowid"],
   ["/promise-tested", "mayEnter(…) returns a promise", "mayEnter"],
-  ["/unread-insert", "Call .run() on it", "pool.write"],
+  ["/unread-insert", 'Call .run() on "insert', "iterate"],
+  ["/dropped-behind-helper", "values ('first')", "db.prepare"],
+  ["/dropped-behind-it-too", "values ('second')", "db.prepare"],
+  ["/dropped-beside-loop", "Call .run() on each one", "pool.write"],
   ["/unreturned-rows", "Write `return`", "pool.read"],
   ["/unfound", "missing before findBook(…)", "findBook"],
   ["/tested-result", "also if the row is missing", "if (!row)"],
@@ -95,6 +98,12 @@ it.each([
   expect(await post(`/other-library/${method}`)).toBe("500");
   await until(() => logged.length > 0);
   expect(logged[0]?.err?.message).toContain(advice);
+});
+
+it("the log says where a file of routes gets its pool from, and not for another object that is undefined", async () => {
+  expect([await post("/optionless"), await post("/other-undefined")]).toEqual(["500", "500"]);
+  await until(() => logged.length >= 2);
+  expect(logged.map(({ err }) => err?.message.includes("app.register(routes, { ...options })"))).toEqual([true, false]);
 });
 
 it("the log does not say that a write commits which the host undoes because it returns its reply", async () => {

@@ -53,3 +53,22 @@ test("a job that throws a value without a JSON form fails, and its process conti
     { state: "failed", failures: 1, crashes: 0 },
   ]);
 });
+
+/** What people expect of a job because a route has it. */
+interface Expected {
+  readonly db: { readonly prepare: () => void };
+  readonly pool: { readonly files: { readonly read: () => void } };
+  readonly data: { readonly user: { readonly name: string } };
+}
+
+test.each([
+  ["db", ({ db }: Expected) => db.prepare(), "(reading 'prepare'). A job has no `db`"],
+  ["job.db", (job: Expected) => job.db.prepare(), "(reading 'prepare'). A job has no `db`"],
+  ["pool.files", ({ pool }: Expected) => pool.files.read(), "(reading 'read'). A job has no pool.files"],
+  ["data.user", ({ data }: Expected) => data.user.name, /\(reading 'name'\)$/],
+])("the error of a job that uses %s says only what is known about that object", async (_, run, text) => {
+  using lives = new WorkerLives({ odd: { run: run as never, retries: 0 } });
+  lives.add("odd", {});
+  await lives.clock.pass(1000);
+  expect(lives.ask("select error from jobs")[0]?.["error"]).toMatch(text);
+});
