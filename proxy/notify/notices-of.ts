@@ -2,7 +2,7 @@
 import type { EndedDrill } from "../../shared/formats/drills/drill.ts";
 import { asOutage, bad, MAX_NAMED, namesOf, OUTAGE, type Finding } from "../status/findings/finding.ts";
 import { findings } from "../status/findings/findings.ts";
-import { asSeen, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
+import { asSeen, mayBeCutOff, UNDER_SYSTEMD } from "../status/findings/judged-view.ts";
 import { stepsDuringWork, warnsOfServed } from "../status/findings/pool-findings.ts";
 import { isWork } from "../../shared/wire/work.ts";
 import { followsLoss, type ServedEvent } from "../core/change-events.ts";
@@ -35,7 +35,8 @@ export function noticesOf(
       const isBad = tone === "bad";
       const lastsMs = isBad ? BAD_MS : WARN_MS;
       const about = withoutCount(headline, status).slice(0, MAX_ABOUT);
-      const notice = { about, headline: asSeen(headline, status), detail, steps, kind, isBad, rank, lastsMs };
+      const seen = { headline: asSeen(headline, status), ...(mayBeCutOff(status) && { isCutOff: true }) };
+      const notice = { about, ...seen, detail, steps, kind, isBad, rank, lastsMs };
       return warnsOfServed(headline) ? { ...notice, worsensTo: OUTAGE } : notice;
     },
   );

@@ -15,6 +15,8 @@ export interface Notice {
   readonly kind?: string | undefined;
   /** The kind of a worse trouble. If that ends this matter, it is no all-clear. */
   readonly worsensTo?: string;
+  /** The proxy heard no other one, and the headline says so. The others may have served all the time. */
+  readonly isCutOff?: boolean;
   /** Whether clients notice it. */
   readonly isBad: boolean;
   /** Its place among the findings of the moment: what clients notice comes first. */
@@ -100,9 +102,8 @@ export function observe(
     const isSame = known !== undefined && (known.due.size > 0 || isThere(known, nowMs));
     const [sinceMs, due] = isSame ? [known.sinceMs, known.due] : [beginOf(notice, before, nowMs), new Map()];
     // After a cut, a proxy hears the others before the rest recovers. Its all-clear must keep "may be cut off".
-    const isReserved = due.size > 0 && known?.notice.headline.endsWith(`: ${notice.headline}`) === true;
-    const headline = isReserved ? known.notice.headline : notice.headline;
-    after.set(notice.about, { notice: { ...notice, headline }, sinceMs, goneMs: null, due });
+    const kept = due.size > 0 && known?.notice.isCutOff === true && { headline: known.notice.headline, isCutOff: true };
+    after.set(notice.about, { notice: { ...notice, ...kept }, sinceMs, goneMs: null, due });
   }
   return new Map([...after].slice(-MAX_MATTERS));
 }
@@ -154,8 +155,11 @@ export function withSuccessor(entry: NoticeEntry, matters: Matters, nowMs: numbe
   if (entry.kind === "begun") return entry;
   // This proxy does not know the kind of a matter that only another one saw.
   const { notice } = entry;
-  const follows = ({ kind }: Notice): boolean =>
-    kind !== undefined && (notice === null || notice.kind === kind || notice.worsensTo === kind);
+  const follows = ({ kind, isCutOff = false }: Notice): boolean =>
+    kind !== undefined &&
+    (notice === null || notice.kind === kind || notice.worsensTo === kind) &&
+    // A trouble of the cluster does not continue what one proxy saw behind a cut.
+    (isCutOff || notice?.isCutOff !== true);
   const there = [...matters.values()].filter((matter) => follows(matter.notice) && isThere(matter, nowMs));
   const next = there.find(({ goneMs }) => goneMs === null) ?? there.findLast(({ due }) => due.size > 0);
   return next === undefined ? entry : { ...entry, now: next.notice.headline };

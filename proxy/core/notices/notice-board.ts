@@ -78,6 +78,8 @@ export interface NoticeMessage {
 
 /** How long a proxy remembers what is over, so that one that was slow does not tell it again. */
 export const REMEMBER_MS = 600_000;
+/** Long enough for a proxy to recover after a cut, and to find its matter over. */
+const OWNER_MS = 2 * OVER_MS;
 const MAX_TOLD = 256;
 const RETRY_MS = 10_000;
 const MAX_RETRY_MS = 300_000;
@@ -249,8 +251,11 @@ function entriesFor(
   });
   // After a restart it has to look for as long as any other proxy before it knows that something is over.
   if (nowMs - board.lookingMs < OVER_MS) return own;
+  // After a cut, the proxy that has told it has the better words: only it knows that it may have been cut off.
+  const isLeftToOwner = (atMs: number): boolean => living.length > 0 && nowMs - atMs < OWNER_MS;
   const others = [...board.told.values()].filter(
-    ({ about, to: place, count }) => place === to && isOpen(count) && !board.matters.has(about) && !seen.has(about),
+    ({ about, to: place, count, atMs }) =>
+      place === to && isOpen(count) && !board.matters.has(about) && !seen.has(about) && !isLeftToOwner(atMs),
   );
   return [
     ...own,

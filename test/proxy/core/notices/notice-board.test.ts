@@ -24,6 +24,12 @@ const notice = (about: string, lastsMs = 60_000): Notice => ({
   lastsMs,
 });
 const DOWN = notice("No host serves.");
+const BEHIND_CUT: Notice = {
+  ...DOWN,
+  headline: `proxy-1 may be cut off from the others, and sees: ${DOWN.headline}`,
+  kind: "outage",
+  isCutOff: true,
+};
 
 /** Seconds that a mail server takes for one mail. */
 const SENDING_S = 4;
@@ -40,9 +46,12 @@ interface Proxy {
 /** Proxies that look every second, and hear of one another a second later. */
 class Site {
   readonly told: string[] = [];
+  readonly bodies: string[] = [];
   readonly proxies = new Map<string, Proxy>();
   nowMs = 0;
   found: readonly Notice[] | null = [];
+  /** What a proxy finds in place of that while it is cut off; `null`: the same. */
+  foundBehindCut: readonly Notice[] | null = null;
   isMoving = false;
   isHidden = (): boolean => false;
   /** Whether the mail server takes mails. */
@@ -84,7 +93,8 @@ class Site {
   }
 
   #step(id: string, proxy: Proxy, reports: ReadonlyMap<string, NoticeReport>): void {
-    const { found, isMoving, isHidden } = this;
+    const { isMoving, isHidden } = this;
+    const found = (proxy.isCutOff ? this.foundBehindCut : null) ?? this.found;
     const peers = [...this.proxies].flatMap(([other, { isAlive, isCutOff }]) => {
       const isSilent = !isAlive || isCutOff || proxy.isCutOff;
       return other === id ? [] : [{ proxy: other, isSilent, report: reports.get(other) ?? null }];
@@ -101,6 +111,7 @@ class Site {
     if (this.takes)
       for (const { about, kind, now } of message.entries)
         this.told.push(`${kind}: ${about}${now === undefined ? "" : ` Now: ${now}`}`);
+    if (this.takes) this.bodies.push(noticeText(message.entries, { id: "1", cluster: "c", self: "p" }).body);
     const ended = this.takes ? wasTold : hasFailed;
     proxy.board = ended(proxy.board, message, this.nowMs);
   }
@@ -113,10 +124,25 @@ it.each([
   [true, "proxy-1 may be cut off from the others, and sees: No host serves."],
   [false, "No host serves."],
 ])("a matter keeps the reservation of a cut-off proxy if it was told so: %s", (isTold, headline) => {
-  const reserved = { ...DOWN, headline: `proxy-1 may be cut off from the others, and sees: ${DOWN.headline}` };
-  const matter = { notice: reserved, sinceMs: 0, goneMs: null, due: new Map(isTold ? [[MAIL, 1]] : []) };
+  const matter = { notice: BEHIND_CUT, sinceMs: 0, goneMs: null, due: new Map(isTold ? [[MAIL, 1]] : []) };
   const after = observe(new Map([[DOWN.about, matter]]), [DOWN], { isMoving: false }, 70_000);
   expect(after.get(DOWN.about)?.notice.headline).toBe(headline);
+});
+
+it.each([
+  ["all is well", []],
+  ["another outage begins", [{ ...notice("typo is not served."), kind: "outage" }]],
+])("the all-clear after a cut says that a proxy may have been cut off, if %s then", (_, next) => {
+  const site = new Site("proxy-1", "proxy-2", "proxy-3").run(100);
+  site.foundBehindCut = [BEHIND_CUT];
+  site.of("proxy-3").isCutOff = true;
+  site.run(85);
+  site.of("proxy-3").isCutOff = false;
+  site.run(20);
+  site.found = next;
+  site.run(900);
+  const ends = site.bodies.flatMap((body) => body.split("\n")).filter((line) => /^(?:Over|Still)/.test(line));
+  expect(ends).toEqual([`Over: ${BEHIND_CUT.headline}`]);
 });
 
 describe("two proxies", () => {
