@@ -62,8 +62,13 @@ export class UnconfiguredPoolWatch {
   async #run(): Promise<void> {
     const { clock, log, known } = this.#options;
     const { signal } = this.#abort;
+    let names = "";
+    // Other hosts usually get a new configuration within seconds, so the first looks after a change come sooner.
+    let gapMs = UNSETTLED_GAP_MS;
     while (!signal.aborted) {
-      const names = String(known());
+      const before = names;
+      names = String(known());
+      gapMs = names === before ? Math.min(UNSETTLED_GAP_MS, gapMs + COMPARE_MS / 2) : COMPARE_MS;
       // The look may take long or fail, and the warning about a forgotten pool must end all the same.
       if (this.#lost.length > 0) this.#report(this.#lost);
       const isSettled = await this.#look().catch((error: unknown) => {
@@ -72,7 +77,7 @@ export class UnconfiguredPoolWatch {
           log.warn({ reason: reasonOf(error) }, "cannot look for pools that no configuration has");
         return this.#failures > EAGER_LOOKS;
       });
-      const untilMs = clock.monotonicMs() + (isSettled ? GAP_MS : UNSETTLED_GAP_MS);
+      const untilMs = clock.monotonicMs() + (isSettled ? GAP_MS : gapMs);
       while (!signal.aborted && clock.monotonicMs() < untilMs && String(known()) === names)
         await sleep(clock, COMPARE_MS, signal).catch(() => undefined);
     }

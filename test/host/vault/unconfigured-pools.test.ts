@@ -131,6 +131,28 @@ test("a host whose look at the vault fails drops a forgotten pool, and soon look
   await until(() => lost.includes("main"));
 });
 
+test("a host names a renamed pool at its next look after the last other host has dropped it", async () => {
+  const [vault, clock] = [await vaultWith({ main: 2, old: 2 }), new HandClock()];
+  await writeStatus(vault, "host-b", "old", BEGAN_MS);
+  const looks: (readonly string[])[] = [];
+  const onLook = (pools: readonly string[]): void => void looks.push(pools);
+  const known = [parsePoolId("main")];
+  const watch = new UnconfiguredPoolWatch({
+    vault,
+    clock,
+    log: silentLog,
+    statusRestMs: 0,
+    known: () => known,
+    onLook,
+  });
+  onTestFinished(() => watch.stop());
+  await until(() => looks.length === 1);
+  await writeStatus(vault, "host-b", "main", BEGAN_MS + 1000);
+  await clock.pass(2000);
+  await until(() => looks.length === 2);
+  expect(looks).toEqual([[], ["old"]]);
+});
+
 test("a host that is down does not hide a renamed pool, and one whose clock is behind keeps its pool", async () => {
   const [vault, clock] = [await vaultWith({ main: 2, old: 2, shop: 2 }), new HandClock()];
   const known = [parsePoolId("main")];
