@@ -10,8 +10,10 @@ import { aroundCall, bareCode, sourceAt, upToEnd, withSubstitutions } from "./so
 const ASYNC = /\basync function (\w+)|\bconst (\w+)\s*=\s*async\b/g;
 const ARGUMENTS = String.raw`\((?:[^()]|\([^()]*\))*\)`;
 const FIELD = String.raw`\??\.(?!then\b|catch\b|finally\b)\w`;
+/** What stands before a value in an object or a list. A name before a colon is a key. */
+const IN_LITERAL = String.raw`\s*[{[](?:[^()]*?[,:{[])?\s*(?!\w+\s*:)`;
 /** What stands before a value that is tested, spread or made into text. */
-const TAKEN = String.raw`(?:\bif ?\((?:(?:[^()]|\([^()]*\))*?(?:&&|\|\|)\s*)??|!|\.\.\.|\$\{|\bJSON\.stringify\()`;
+const TAKEN = String.raw`(?:\bif ?\((?:(?:[^()]|\([^()]*\))*?(?:&&|\|\|)\s*)??|!|\.\.\.|\$\{|\bJSON\.stringify\((?:${IN_LITERAL})?)`;
 /** What stands behind a value that is tested. */
 const TESTED = String.raw`\s*(?:\?(?!\.)|&&|\|\|)`;
 
