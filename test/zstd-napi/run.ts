@@ -12,7 +12,7 @@ import { root } from "../source-code.ts";
 const folder = mkdtempSync(join(tmpdir(), "hotspare-zstd-"));
 try {
   writeFileSync(join(folder, "package.json"), '{ "private": true, "allowScripts": { "zstd-napi": true } }\n');
-  const compiled = run(["npm", "install", "--no-audit", "--no-fund", "zstd-napi@0.0.13"], folder);
+  const compiled = run(["npm", "install", "--no-audit", "--no-fund", "zstd-napi@0.0.14"], folder);
   process.exitCode =
     compiled ||
     run([process.execPath, join(import.meta.dirname, "compare.ts")], root) ||
