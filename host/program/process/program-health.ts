@@ -38,6 +38,8 @@ const INTERRUPTED_MS = 1000;
 const SUSPICIOUS = 20;
 /** What nginx says of the requests of this host would hide why its backend is not there. */
 const OF_PROBE = /while connecting to upstream.*request: "(?:GET \/favicon\.ico|HEAD \/) /;
+/** Python's servers end each traceback with such a line, which would hide the error. */
+const RULER = /^[-=*_]{3,}$/;
 /** A record of less is in the journal after some seconds. */
 const LARGE_BYTES = 16 * 1024 * 1024;
 const STEP_BYTES = 8 * 1024 * 1024;
@@ -89,6 +91,11 @@ export class ProgramHealth {
   /** Starts since the program answered last. */
   get starts(): number {
     return this.#starts;
+  }
+
+  /** Since its start, with file and line; `null`: it has printed none. */
+  get lastError(): string | null {
+    return this.#error.text?.slice(0, MAX_OUTPUT_LETTERS) ?? null;
   }
 
   /** For how long it has printed nothing. */
@@ -214,7 +221,8 @@ export class ProgramHealth {
     const age = ageMs < UNRELATED_MS ? "" : `, ${Math.round(ageMs / SECOND_MS)} s earlier and perhaps unrelated`;
     const said =
       this.#outputMs === null ? "" : `. Its last ${error === null ? "line" : "error"}${age}: ${this.#lastLine}`;
-    this.#failure = `${reason}${said}`.slice(0, MAX_LETTERS);
+    const isNamed = reason.includes("Its last error: ");
+    this.#failure = `${reason}${isNamed ? "" : said}`.slice(0, MAX_LETTERS);
     this.#options.failures.ended(this.#failure);
     this.#options.log.error({ reason: this.#failure, restMs }, "the program does not run");
     return restMs;
@@ -256,7 +264,7 @@ export class ProgramHealth {
   readonly onLine = (line: string): void => {
     this.#options.log.info({ program: true }, line);
     if (OF_PROBE.test(line)) return;
-    this.#lastLine = stripVTControlCharacters(line);
+    if (!RULER.test(line)) this.#lastLine = stripVTControlCharacters(line);
     this.#outputMs = this.#options.clock.monotonicMs();
     const begins = this.#error.read(line);
     if (begins) this.#errorMs = this.#outputMs;

@@ -4,6 +4,7 @@
  */
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
+import { QUESTION } from "./ask-program.ts";
 import { listenersOf } from "./program-listeners.ts";
 import { firstFolderOf } from "../../../shared/config/server-folder.ts";
 import { NOT_INSTALLED } from "../../../shared/wire/program-report.ts";
@@ -24,14 +25,18 @@ interface AskedProgram {
   readonly isForeign: boolean;
 }
 
-/** For a program that does not answer on `port`. */
-export function problemOfPort({ pid, port, isForeign }: AskedProgram): string | null {
+/** For a program that does not answer on `port`. `error`: the last one that it has printed since its start. */
+export function problemOfPort({ pid, port, isForeign }: AskedProgram, error: string | null = null): string | null {
   const listeners = listenersOf(processesBelow(pid)).filter((one) => one.type === "tcp");
   const found = listeners.map((one) => one.port);
   if (found.includes(port) && !listeners.some((one) => one.port === port && REACHED.test(one.ip)))
     return `the program listens on $PORT (${port}), but not at 127.0.0.1, where its host calls it. Let it listen at 127.0.0.1, because localhost may mean ::1`;
-  if (isForeign && found.includes(port))
-    return `the program listens on $PORT (${port}), but does not answer HTTP. For example, php-fpm needs nginx in front of it`;
+  if (isForeign && found.includes(port)) {
+    const asked = `the program listens on $PORT (${port}), but does not answer HTTP to its host's ${QUESTION}`;
+    const causes =
+      "Its handler may fail for that path. If it speaks another protocol, as php-fpm does, put nginx in front of it";
+    return `${asked}. ${error === null ? causes : `It must answer, if only with 404. Its last error: ${error}`}`;
+  }
   if (found.length === 0 || found.includes(port)) return null;
   const ports = [...new Set(found)].join(" and ");
   return `the program listens on port ${ports}, not on $PORT (${port}). Unless it is still starting, let it read PORT, or add $PORT to its command`;

@@ -56,7 +56,7 @@ async function findProblem(
   for (;;) {
     await sleep(clock, LOOK_MS, signal).catch(() => undefined);
     if (signal.aborted) return null;
-    const problem = problemOfPort(program);
+    const problem = problemOfPort(program, health.lastError);
     if (problem === null) continue;
     const [longest] = await access.read({ type: "local" }, startsOf).catch(() => []);
     // A program that has served this pool knows $PORT, so its output is probably progress.

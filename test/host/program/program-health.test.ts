@@ -28,6 +28,17 @@ test("the report of a program distinguishes its start, its answers and its failu
   expect(health.problem).toBe("the program ended with exit code 1. Its last line: loading the plugins");
 });
 
+test("the error of a Python server that fails for its host's request is not hidden by dashes, and is named once", () => {
+  health.started();
+  const error = "ValueError: invalid literal for int() with base 10: 'favicon.ico'";
+  const traceback = ["Traceback (most recent call last):", '  File "/app/items.py", line 7, in do_GET', error];
+  for (const line of [...traceback, "-".repeat(40)]) health.onLine(line);
+  expect([health.report.output, health.lastError]).toEqual([error, `${error} (/app/items.py:7)`]);
+  const problem = `the program does not answer. Its last error: ${health.lastError}`;
+  health.ended(problem);
+  expect(health.problem).toBe(problem);
+});
+
 test("a program that has ended again and again before it answered has no problem any more as soon as it answers", () => {
   for (let start = 0; start < 3; start += 1) {
     health.started();

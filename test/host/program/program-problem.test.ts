@@ -73,6 +73,9 @@ test.runIf(process.platform === "linux")(
     const { pid, port } = await start();
     expect(problemOfPort({ pid, port, isForeign: false })).toBeNull();
     expect(problemOfPort({ pid, port, isForeign: true })).toContain("does not answer HTTP");
+    expect(problemOfPort({ pid, port, isForeign: true }, "ValueError: 'favicon.ico' (items.py:7)")).toMatch(
+      /GET \/favicon\.ico\. It must answer, if only with 404\. Its last error: ValueError.*items\.py:7\)$/,
+    );
     expect(problemOfPort({ pid, port: 1, isForeign: false })).toContain(`listens on port ${port}, not on $PORT (1)`);
     expect(problemOfDatabase(pid, folder)).toBeNull();
     const elsewhere = join(folder, "data");
