@@ -18,6 +18,8 @@ interface Evaluated {
   readonly result?: { readonly value?: unknown };
 }
 
+/** The store waits there for another program's lock, and logs that itself. The application is on the stack only as the caller. */
+const WAITS_FOR_LOCK = /\n\s+at SqliteConnection\.begin /;
 const KEY = "hotspare.busy-thread";
 const QUESTION = { expression: `globalThis[Symbol.for("${KEY}")]?.()`, returnByValue: true };
 
@@ -44,7 +46,7 @@ export async function logBusyThread(threadId: number | null, log: Pick<Log, "err
   const answer = await (threadId === null ? askMain(session) : askThread(session, threadId)).catch(() => undefined);
   session.disconnect();
   const sighting = answer?.result?.value as Sighting | undefined;
-  const place = nearestPlace(sighting);
+  const place = WAITS_FOR_LOCK.test(sighting?.stack ?? "") ? null : nearestPlace(sighting);
   if (place !== null) log.error({ place, request: sighting?.request }, THREAD_BUSY);
 }
 
