@@ -25,7 +25,7 @@ import { quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { openStore } from "../../../host/store/sqlite-store.ts";
 import { digestRows } from "../../../host/store/state-hash.ts";
 import { copyCounters } from "./copy-counters.ts";
-import { countDerived, digestTexts } from "./source/count-derived.ts";
+import { countDerived, digestTexts, indexesOtherTable } from "./source/count-derived.ts";
 import { TextBytes } from "./text-bytes.ts";
 import { findDifference, nullKeyAdvice, rowName } from "./find-difference.ts";
 import { brokenReference } from "./source/broken-references.ts";
@@ -262,7 +262,9 @@ class Rehearsal {
   #requireDerived(name: string): void {
     const { source } = this.#options;
     const [found, made] = [countDerived(source.database, name), countDerived(this.#state.database, name)];
-    const accept = `Keep what it holds in an ordinary table. --without ${name} imports only what the triggers made, and drops the rest`;
+    const accept = indexesOtherTable(source.database, name)
+      ? `It only indexes another table, so no data is at stake. If the index of the file is out of date, --without ${name} lets the triggers build it anew. Otherwise the application lacks a trigger`
+      : `Keep what it holds in an ordinary table. --without ${name} imports only what the triggers made, and drops the rest`;
     if (found !== made)
       throw source.refusal(
         `the virtual table ${name} has ${found} rows, but the application's triggers made ${made}. ${accept}`,

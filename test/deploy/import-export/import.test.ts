@@ -170,6 +170,19 @@ describe("hotspare import", () => {
     );
   });
 
+  it("says that no data is at stake if the index of another table is out of date", async () => {
+    const tables = `create table t (id integer primary key, v text);
+      create virtual table f using fts5 (v, content=t, content_rowid=id);
+      create trigger g after insert on t begin insert into f (rowid, v) values (new.id, new.v); end;`;
+    const forget = "insert into f (f, rowid, v) values ('delete', old.id, old.v);";
+    const triggers = `create trigger h after delete on t begin ${forget} end;
+      create trigger i after update on t begin ${forget} insert into f (rowid, v) values (new.id, new.v); end;`;
+    makeFile(source, `${tables} insert into t (v) values ('apple'), ('pear'); delete from t where id = 1`);
+    makeApp(app, [{ id: "all", sql: tables + triggers }]);
+    expect((await importFile()).err).toMatch(/has 2 rows, .* made 1\. It only indexes another table.*--without f /);
+    expect((await pool.run("import", source, "--app", app, "--without", "f")).code).toBe(0);
+  });
+
   it("fills full-text tables by the application's triggers, and says if they do not", async () => {
     const tables = "create table t (id integer primary key, v text); create virtual table f using fts5 (v);";
     const triggers = `create trigger g after insert on t begin insert into f (rowid, v) values (new.id, new.v); end;

@@ -11,6 +11,12 @@ export function countDerived(database: DatabaseSync, table: string): number {
   return Number(database.prepare(`select count(*) as n from main.${counted}`).get()?.["n"]);
 }
 
+/** Returns whether a full-text table only indexes the rows of another table, which its option `content` names. */
+export function indexesOtherTable(database: DatabaseSync, table: string): boolean {
+  const found = database.prepare("select sql from sqlite_schema where name = ? collate nocase").get(table);
+  return /[(,]\s*content\s*=\s*["'`[]?\w/i.test(String(found?.["sql"]));
+}
+
 /**
  * Returns a hash of the texts that a full-text table keeps itself, whatever their order; `null`: it keeps none. A program may
  * have written some that no trigger makes again.
