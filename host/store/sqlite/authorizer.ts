@@ -177,6 +177,17 @@ function judgeDeterminism(
   return `${second}() returns a different value on every host; fill the column with a later UPDATE or INSERT, or use it as the column's DEFAULT`;
 }
 
+/** These only describe the schema, so "not replicated" would explain nothing. */
+const DESCRIBES = /^(?:table_(?:info|list)|index_(?:x?info|list)|foreign_key_list)$/i;
+
+function refusalOfPragma(name: string): string {
+  if (DESCRIBES.test(name))
+    return `PRAGMA ${name} is not allowed. PRAGMA table_xinfo lists the columns of a table, and sqlite_schema has each definition`;
+  return name.toLowerCase() === "foreign_keys"
+    ? "PRAGMA foreign_keys is not replicated. Leave it out: foreign keys are off in schema entries, and on in writes"
+    : `PRAGMA ${name} is not replicated`;
+}
+
 function refusalOf({ code, first }: Action): string {
   if (TEMPORARY.has(code)) return REFUSALS.temp;
   if (DEFINING.has(code)) return REFUSALS.schema;
@@ -185,9 +196,7 @@ function refusalOf({ code, first }: Action): string {
     case constants.SQLITE_SAVEPOINT:
       return "each write and each schema entry is one transaction, begun and ended by Hotspare. Leave the statement out, and throw to undo a write";
     case constants.SQLITE_PRAGMA:
-      return first?.toLowerCase() === "foreign_keys"
-        ? "PRAGMA foreign_keys is not replicated. Leave it out: foreign keys are off in schema entries, and on in writes"
-        : `PRAGMA ${first} is not replicated`;
+      return refusalOfPragma(String(first));
     case constants.SQLITE_ATTACH:
     case constants.SQLITE_DETACH:
       return "other databases are not part of the pool, and VACUUM is not allowed";

@@ -13,7 +13,8 @@ const ADVICE: Readonly<Record<string, string>> = {
   Date: "Pass date.toISOString() or date.getTime()",
   Object:
     "Pass JSON.stringify(value), or one of its fields, such as row.id; named values are for places such as :name, in the first place",
-  Array: "Pass JSON.stringify(value), or each of its values by itself with ...values",
+  Array:
+    "Pass JSON.stringify(value), or each of its values by itself with ...values and a ? for each. `in (?)` finds nothing in JSON: write `in (select value from json_each(?))`",
   ArrayBuffer: "Pass the Buffer itself: its `buffer` also holds the bytes of other Buffers",
   Promise: "Is an `await` missing? The function of a read or write cannot wait: get the value before it, or from `db`",
   undefined: "Pass null, or check that the property exists under this name",

@@ -170,6 +170,21 @@ describe("a statement", () => {
     expect(valueOf(replicas.write((db) => db.prepare("select ? as v").get(true as never)))).toEqual({ v: 1 });
   });
 
+  it("gives advice for a list after `in` that finds the rows", () => {
+    const find = (list: string, value: unknown): Row[] =>
+      read((db) => db.prepare(`select v from t where id ${list}`).all(value as never));
+    const advised = "in (select value from json_each(?))";
+    expect(() => find("in (?)", [1, 2])).toThrow(advised);
+    expect(find(advised, JSON.stringify([1, 2]))).toEqual([{ v: "a" }, { v: "b" }]);
+  });
+
+  it("gives advice for pragma table_info that lists the columns", () => {
+    const columns = (pragma: string): Row[] => read((db) => db.prepare(`pragma ${pragma}(t)`).all());
+    expect(() => columns("table_info")).toThrow("PRAGMA table_xinfo lists the columns");
+    expect(columns("table_xinfo")).toMatchObject([{ name: "id" }, { name: "v" }]);
+    expect(read((db) => db.prepare("select sql from sqlite_schema where name = 't'").all())).toHaveLength(1);
+  });
+
   it("advises JSON for an object that is the only value of a statement without names", () => {
     const only = (sql: string, value: object): ReturnType<typeof replicas.write> =>
       replicas.write((db) => db.prepare(sql).get(value as never));
