@@ -294,6 +294,7 @@ function tell(
     context.print(`table ${name}: ${why}; it stays as the application creates it`);
   }
   if (published === null) {
+    context.print(`The vault was not read. The import itself is refused if a host has served pool ${pool.id} before`);
     return context.print(`All ${rows} rows fit, in ${records} records. Nothing was published (--dry-run)`);
   }
   const { slot, lsn, epoch } = published;

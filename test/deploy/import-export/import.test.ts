@@ -212,6 +212,7 @@ describe("hotspare import", () => {
     makeFile(source, KINDS_SQL, fillKinds);
     makeApp(app, KINDS_SCHEMA);
     const { code, out } = await importFile("--dry-run");
+    expect(out).toContain("The vault was not read. The import itself is refused if a host has served pool main before");
     expect(code).toBe(0);
     expect(out).toContain("All 12 rows fit");
     expect(records()).toEqual([]);
