@@ -196,7 +196,7 @@ function refusalOf({ code, first }: Action): string {
     case constants.SQLITE_SAVEPOINT:
       return "each write and each schema entry is one transaction, begun and ended by Hotspare. Leave the statement out, and throw to undo a write";
     case constants.SQLITE_PRAGMA:
-      return refusalOfPragma(String(first));
+      return refusalOfPragma(first);
     case constants.SQLITE_ATTACH:
     case constants.SQLITE_DETACH:
       return "other databases are not part of the pool, and VACUUM is not allowed";
