@@ -43,13 +43,13 @@ export function unseen<Rest extends readonly unknown[], Result>(call: (...rest: 
 
 /** Returns whether the application has made the error itself or with `assert`, and not by a call that failed. */
 export function isMadeOnPurpose(error: NodeJS.ErrnoException): boolean {
-  const first = /^\s+at .*$/m.exec(error.stack ?? "")?.[0];
+  const first = /^\s+at .*$/m.exec(stackOf(error))?.[0];
   return placeInApplication(error.code === "ERR_ASSERTION" ? error : { stack: first }) !== null;
 }
 
 /** Returns whether a timer has called the application itself. Many libraries call back from a timer that their caller never sees. */
 export const isOfOwnTimer = (error: Error): boolean =>
-  (error.stack ?? "").includes("node:internal/timers") && !isLibrary(placesOf(error).at(-1) ?? "");
+  stackOf(error).includes("node:internal/timers") && !isLibrary(placesOf(error).at(-1) ?? "");
 
 /** A library may give an error of the system a code of its own. The number stays. */
 export const systemCodeOf = ({ code, errno = 0, syscall }: NodeJS.ErrnoException): string =>
@@ -105,7 +105,7 @@ const IN_STREAMS = /\(node:internal\/(?:web)?streams\//;
 
 /** The places of the code that has made the error. Hotspare passes on the events of a response, which does not count. */
 const makersOf = (error: object): readonly string[] => {
-  const stack = "stack" in error ? String(error.stack) : "";
+  const stack = stackOf(error);
   const listener = stack.slice(0, stack.indexOf(".emit (node:events:") + 1);
   return IN_STREAMS.test(listener) && placesOf({ stack: listener }).length === 0 ? [] : placesOf(error);
 };
@@ -186,9 +186,11 @@ export function nearestPlace(error: unknown, causes = MAX_CAUSES): string | null
 const MAX_CAUSES = 3;
 
 /** The store refuses a write after its function has ended. That stack ends at whoever began the batch. */
-const isOfBatch = ({ code, stack = "" }: Partial<NodeJS.ErrnoException>): boolean =>
-  String(code).startsWith("HS_WRITE_") &&
-  foreignPlace({ stack: stack.slice(0, stack.indexOf("runInAsyncScope") + 1) }) === null;
+function isOfBatch(error: Partial<NodeJS.ErrnoException>): boolean {
+  if (!String(error.code).startsWith("HS_WRITE_")) return false;
+  const stack = stackOf(error);
+  return foreignPlace({ stack: stack.slice(0, stack.indexOf("runInAsyncScope") + 1) }) === null;
+}
 
 const foreignPlace = (traced: unknown): string | null =>
   placesOf(traced).find((place) => !isOwn(place) && !isLibrary(place)) ?? null;
@@ -218,13 +220,13 @@ const CALLS_BACK_ALONE = /zlibBufferOn\w+ \(node:zlib:|exithandler \(node:child_
 
 /** Returns whether a callback of the application has thrown, and the whole stack shows that no function of Hotspare was cut short. */
 export const isOfOwnCallback = (error: Error): boolean =>
-  abortedPlaces(error).length > 0 && [CALLS_BACK, CALLS_BACK_ALONE].some((frame) => frame.test(error.stack ?? ""));
+  abortedPlaces(error).length > 0 && [CALLS_BACK, CALLS_BACK_ALONE].some((frame) => frame.test(stackOf(error)));
 
 /** Returns whether Hotspare has refused a wrong call, which changes nothing, and only functions of the application were cut short by that. */
 export function isRefusedInOwnCallback(error: NodeJS.ErrnoException): boolean {
   const places = placesOf(error);
   const callers = places.slice(places.findLastIndex(isOwn) + 1);
-  const isRefusal = OF_INPUT.test(String(error.code)) && CALLS_BACK.test(error.stack ?? "");
+  const isRefusal = OF_INPUT.test(String(error.code)) && CALLS_BACK.test(stackOf(error));
   return isRefusal && callers.length > 0 && callers.includes(foreignPlace(error) ?? "");
 }
 
@@ -234,7 +236,7 @@ export function isOfOthersAlone(error: Error): boolean {
   return hasWholeStack(error) && places.length > 0 && !places.some(isOwn);
 }
 
-const hasWholeStack = ({ stack = "" }: Error): boolean => stack.split("\n    at ").length <= FRAMES;
+const hasWholeStack = (error: Error): boolean => stackOf(error).split("\n    at ").length <= FRAMES;
 
 /** The functions of Fastify that call a handler or a hook. In a bundle only their names are left. */
 const CALLS_HANDLER = /\n\s+at (?:preHandlerCallback|hookIterator)/;
@@ -244,7 +246,7 @@ const CALLS_HANDLER = /\n\s+at (?:preHandlerCallback|hookIterator)/;
  * a later callback has thrown it, as after `process.nextTick(callback, error)`.
  */
 export const isMadeInHandler = (error: NodeJS.ErrnoException): boolean =>
-  CALLS_HANDLER.test(error.stack ?? "") && (placeInApplication(error) ?? libraryOf(error)) !== null && !isOfHost(error);
+  CALLS_HANDLER.test(stackOf(error)) && (placeInApplication(error) ?? libraryOf(error)) !== null && !isOfHost(error);
 
 /** Returns whether the application or a library has made the error, and an `error` event had no listener. Node.js marks such errors. */
 export function isUnheardEvent(error: NodeJS.ErrnoException): boolean {
@@ -259,8 +261,7 @@ const OF_TICK =
   /(?:node:internal\/process\/task_queues|Pipe\.onStreamRead \(node:internal\/stream_base_commons):\d+:\d+\)?$|[ (]node:internal\/readline\/interface:/;
 
 /** Like `isOfOwnCallback`, for a function of `process.nextTick`, from which streams call their listeners, too. */
-export const isOfOwnTick = (error: Error): boolean =>
-  abortedPlaces(error).length > 0 && OF_TICK.test(error.stack ?? "");
+export const isOfOwnTick = (error: Error): boolean => abortedPlaces(error).length > 0 && OF_TICK.test(stackOf(error));
 
 /** Remembers who calls `callee`, which takes some microseconds. */
 export function traceCall(callee: (...args: never[]) => unknown): CallTrace {
@@ -294,9 +295,17 @@ function withFrames<Result>(count: number, run: () => Result): Result {
   }
 }
 
+/** V8 makes a stack when somebody first reads it, which throws if the message of the error cannot become a text. */
+function stackOf(error: unknown): string {
+  try {
+    return typeof error === "object" && error !== null && "stack" in error ? String(error.stack) : "";
+  } catch {
+    return "";
+  }
+}
+
 function placesOf(error: unknown): readonly string[] {
-  const stack = typeof error === "object" && error !== null && "stack" in error ? error.stack : "";
-  return String(stack)
+  return stackOf(error)
     .split("\n")
     .map((line) => FRAME.exec(line)?.[1])
     .filter((place) => place !== undefined)
