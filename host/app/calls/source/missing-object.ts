@@ -6,7 +6,7 @@ import { aroundCall } from "./source-text.ts";
 type Cures = ReadonlyMap<string, string>;
 
 export const IN_ROUTE: Cures = new Map([
-  ["pool", "A file of routes gets `pool` from its options. Write app.register(routes, { ...options })"],
+  ["pool", "Routes get `pool` from their options. Write (app, { pool }), and app.register(routes, { ...options })"],
 ]);
 
 export const IN_JOB: Cures = new Map([
@@ -20,7 +20,8 @@ const RECEIVER = /(?<![\w$.])(?:job\.|options\.|opts\.)?([\w.]+?)\s*\.$/;
 
 /** Appends the cure to the message. Only the source shows which object was undefined. */
 export function explainMissingObject(error: unknown, cures: Cures): void {
-  if (!(error instanceof Error)) return;
+  // An application may throw anything, and its own errors may be meant for clients.
+  if (!(error instanceof TypeError || error instanceof ReferenceError) || typeof error.message !== "string") return;
   const place = OF_UNDEFINED.test(error.message) ? placeInApplication(error) : null;
   const found = place === null ? UNDECLARED.exec(error.message) : RECEIVER.exec(aroundCall(place)[0].slice(-100));
   const cure = cures.get(found?.[1] ?? "");

@@ -72,3 +72,13 @@ test.each([
   await lives.clock.pass(1000);
   expect(lives.ask("select error from jobs")[0]?.["error"]).toMatch(text);
 });
+
+test.each([
+  ["words of JavaScript", new Error("db is not defined"), "db is not defined"],
+  ["no text", Object.assign(new TypeError("-"), { message: Object.create(null) as string }), "{}"],
+])("an error of the job itself whose message has %s gets no advice", async (_, error, text) => {
+  using lives = new WorkerLives({ odd: { run: () => Promise.reject(error), retries: 0 } });
+  lives.add("odd", null);
+  await lives.clock.pass(1000);
+  expect(lives.ask("select state, error from jobs")).toEqual([{ state: "failed", error: text }]);
+});
