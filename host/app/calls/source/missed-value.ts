@@ -2,7 +2,7 @@
  * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. It
  * reads the source, so that the results stay as they are. In doubt it finds nothing.
  */
-import { dropsRows, fieldOfAwaited, isTested, sourceAt } from "./source-text.ts";
+import { aroundCall, CHAINED, dropsRows, fieldOfAwaited, isTested, sourceAt } from "./source-text.ts";
 
 export interface MissedValue {
   readonly place: string;
@@ -15,7 +15,7 @@ const OF_RESULT: ReadonlySet<string> = new Set(["value", "lsn", "replayed"]);
 const TAKE_VALUE = "Write const { value } = await pool.write(…)";
 const ALWAYS_OBJECT = `it is an object, whatever your function returns. ${TAKE_VALUE}`;
 const TAKEN =
-  /(?:\b(?:const|let|var) |^\s*|\btry ?\{ ?)(?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/;
+  /(?:\b(?:const|let|var) |^\s*|\btry ?\{ ?)(?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/g;
 const COMMENT = /^\s*\/?\*.*|(?:^|\s)\/\/.*/;
 /** Such code lets calls overlap on purpose. */
 const CONCURRENT = /\bPromise\.|\.(?:then|catch)\(|\bvoid |\bawait \w+\s*(?:[;,)}]|$)/m;
@@ -139,7 +139,7 @@ interface Line {
 
 /** Returns the lines from the call on, and the variable that gets its result or its first element, or the fields that are taken from it. */
 function takenAt(place: string) {
-  const line = Number(/:(\d+):\d+$/.exec(place)?.[1] ?? 1);
+  const [, line = 1, column = 1] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];
   const lines = sourceAt(place)
     .split("\n", line + MAX_LINES)
     .slice(line - 1)
@@ -147,7 +147,10 @@ function takenAt(place: string) {
       text: text.replace(COMMENT, ""),
       place: place.replace(/(?::\d+)+$/, `:${line + at}`),
     }));
-  const [, name, list = "", first, listOfFirst = ""] = TAKEN.exec(lines[0]?.text ?? "") ?? [];
+  // A line may have several calls. After `.then` or `.catch` the variable gets something else than the result.
+  const isOfCall = ({ 0: text, index }: RegExpExecArray): boolean => index < column && column <= index + text.length;
+  const taken = CHAINED.test(aroundCall(place)[1]) ? undefined : lines[0]?.text.matchAll(TAKEN).find(isOfCall);
+  const [, name, list = "", first, listOfFirst = ""] = taken ?? [];
   return { lines, name, first, fields: namesIn(fieldOfAwaited(place) ?? list), fieldsOfFirst: namesIn(listOfFirst) };
 }
 
@@ -156,16 +159,20 @@ const namesIn = (list: string): readonly string[] => list.split(",").map((part) 
 /** Whether the variable was declared before, as outside a `try`. */
 const isAssigned = ([first]: readonly Line[]): boolean => /^\s*\w+\s*=|\btry ?\{ ?\w+\s*=/.test(first?.text ?? "");
 
-/** Ends where another function may have a variable of that name. */
+/** Ends where the variable gets another value, or another function may have one of that name. */
 function scopeOf(name: string, lines: readonly Line[]): readonly Line[] {
   const declared = new RegExp(String.raw`\b(?:const|let) (?:\[*|\{[^}]*\b)${name}\b|\b${name}\b[^=.]*=>`);
+  const assigned = new RegExp(String.raw`(?:^|[;{)])\s*${name}\s*=(?![=>])`);
+  if (new RegExp(String.raw`\bawait .*;\s*${name}\s*=(?![=>])`).test(lines[0]?.text ?? "")) return [];
   const depth = lines[0]?.text.search(/\S/) ?? 0;
   const closing = isAssigned(lines) ? /^\}|^\s*\}[);,]/ : /^\s*\}/;
   const hasLeft = (text: string): boolean => closing.test(text) && text.search(/\S/) < depth;
   // A function that stands on one line ends there.
   if (/=>.*\bawait .*\}\)?[;,]?\s*$/.test(lines[0]?.text ?? "") && isBalanced(lines[0]?.text ?? ""))
     return lines.slice(0, 1);
-  const end = lines.findIndex(({ text }, at) => at > 0 && (declared.test(text) || hasLeft(text)));
+  const end = lines.findIndex(
+    ({ text }, at) => at > 0 && (declared.test(text) || assigned.test(text) || hasLeft(text)),
+  );
   return end === -1 ? lines : lines.slice(0, end);
 }
 

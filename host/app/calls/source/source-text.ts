@@ -84,10 +84,13 @@ export function fieldOfPromise(place: string): string | null {
     : null;
 }
 
+/** What stands behind a call whose promise goes on to another function. */
+export const CHAINED = /^\s*\.(?:then|catch|finally)\b/;
+
 /** Returns whether the whole result of a call is a condition, as in `if (!(await call(…)))` and `(await call(…)) ?? …`. */
 export function isTested(place: string): boolean {
   const [before, behind] = aroundCall(place);
-  if (/^\s*\)(?:\s*\??\.|\[)/.test(behind)) return false;
+  if (CHAINED.test(behind) || /^\s*\)(?:\s*\??\.|\[)/.test(behind)) return false;
   if (/(?:\bif ?\(|!)[\s(]*await [\w.]*$/.test(before)) return true;
   return /[^\w$>)\]]\(\s*await [\w.]*$/.test(before) && /^\s*\)\s*(?:\?|[!=]=|[<>]|&&|\|\|)/.test(behind);
 }

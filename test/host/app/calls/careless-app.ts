@@ -891,7 +891,7 @@ export default (async (app, options) => {
     return { count: result.changes };
   });
   app.post("/field-of-result", async (request) => {
-    const { id } = await pool.write(request, () => ({ id: 1 })).then((all): { lsn: number; id?: number } => all);
+    const { id }: { lsn: number; id?: number } = await pool.write(request, () => ({ id: 1 }));
     return { id };
   });
   app.post("/right-results", async (request) => {

@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { isChangeList } from "../../../../host/app/calls/dropped-jobs.ts";
-import { missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
+import { missedInLists, missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
 import { unawaitedHelper, unawaitedInHooks } from "../../../../host/app/calls/source/unawaited-helper.ts";
 import { noteApplicationFile } from "../../../../shared/runtime/application-files.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
@@ -46,6 +46,15 @@ it("the host names a route that takes `rows` from the rows, as with other driver
   expect(missedInRead(`${file}:1:29`, { rows: [] })).toBeNull();
 });
 
+it.each([
+  ["", true],
+  [".then(([rows]) => rows)", false],
+])("the host names a job that loops over the result of pool.read(…)%s: %s", (chain, isNamed) => {
+  const file = join(folder, `job-${(files += 1)}.js`);
+  writeFileSync(file, `const rows = await pool.read("local", sql)${chain};\nfor (const row of rows) send(row);`);
+  expect(missedInLists(`${file}:1:25`, [[{ id: 1 }]]) !== null).toBe(isNamed);
+});
+
 it("a route may take a column named value from the first row of a read", () => {
   const file = join(folder, "first-row.js");
   writeFileSync(file, "const [{ value }] = await pool.read(request, all);");
@@ -66,12 +75,20 @@ it.each([
   ["  try {\n    ok = await pool.write(request, take);\n  } catch {}\n  if (ok) return ok.value;", false],
   ["let made = await pool.write(request, add);\nreturn made.lastInsertRowid;", true],
   ["const { value } = await pool.write(request, take);\nif (value === undefined) return 404;", true],
+  ["const row = await pool.write(request, add).then((r) => r.value);\nreturn row.lastInsertRowid;", false],
+  ["const { lastInsertRowid } = await pool.write(request, add).then(({ value }) => value);", false],
+  ["const made = await pool.write(request, add).catch(() => null);\nif (!made) return 409;", false],
+  ["if (!(await pool.write(request, add).catch(() => null))) return 409;", false],
+  ["let made = await pool.write(request, add);\nmade = made.value;\nreturn made.lastInsertRowid;", false],
+  ["let made = await pool.write(request, add); made = made.value; if (!made) return 404;", false],
+  ["const u = await pool.read(r, get); if (!u) return 401; return (await pool.write(r, add)).value;", false],
+  ["const u = await pool.read(r, get); const w = await pool.write(r, add); return w.lastInsertRowid;", true],
   ["return (await pool.read(request, add)).value;", true],
   ["return (await pool.read(request, add)).lastInsertRowid;", false],
 ])("the host names a misread result in %j: %s", (source, isNamed) => {
   const file = join(folder, `route-${(files += 1)}.js`);
   writeFileSync(file, source);
-  const before = source.slice(0, source.search(/write|read/)).split("\n");
+  const before = source.slice(0, source.search(source.includes("write") ? "write" : "read")).split("\n");
   const place = `${file}:${before.length}:${before.at(-1)!.length + 1}`;
   const find = source.includes("write") ? missedInWrite : missedInRead;
   expect(find(place, { lastInsertRowid: 1 }) !== null).toBe(isNamed);
