@@ -169,6 +169,7 @@ export class AppPool implements Pool {
       trace,
       request: scope?.line ?? null,
       status: () => scope?.status,
+      isOfHandler: scope?.isHandling ?? false,
     });
     this.#checkOpen();
     const { value, lsn, replayed } = await (from === null || typeof from === "string"
@@ -286,7 +287,8 @@ export class AppPool implements Pool {
     return serving ? { lsn, logTimeMs } : { lsn };
   }
 
-  #requireScope(request: FastifyRequest | undefined): RequestScope {
+  #requireScope(request: FastifyRequest | null | undefined): RequestScope {
+    if (request === null) throw misuse(`${OUTSIDE}: only a write takes null`);
     if (typeof request !== "object") {
       const found = request === undefined ? "undefined" : `a ${typeof request}`;
       throw misuse(
@@ -330,10 +332,11 @@ function textKey(text: string, name: string | null): IdempotencyKey {
 }
 
 function namedConsistency(name: "linearizable" | "local"): Consistency {
-  if (name !== "linearizable" && name !== "local")
-    throw misuse("a read outside a request must be linearizable or local");
+  if (name !== "linearizable" && name !== "local") throw misuse(OUTSIDE);
   return { type: name };
 }
+
+const OUTSIDE = "a read outside a request must be linearizable or local";
 
 const needsFunction = (call: string): string =>
   `the call needs a function after its first argument, as in pool.${call}(request, (db) => …)`;

@@ -108,6 +108,11 @@ export class RequestScope {
     return this.#reply.sent;
   }
 
+  /** Whether the handler has begun, and is not known to have ended. */
+  get isHandling(): boolean {
+    return this.headersOfHooks !== null && !this.hasThrown && !this.#hasReturned;
+  }
+
   get status(): number {
     return this.#reply.statusCode;
   }

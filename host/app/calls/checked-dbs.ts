@@ -23,6 +23,8 @@ export interface DbUse {
   readonly request: string | null;
   /** The status that the response to that request has at present. */
   readonly status?: () => number | undefined;
+  /** Whether the handler of that request makes the call. Hooks and error handlers record refusals on purpose. */
+  readonly isOfHandler?: boolean;
   /** Whether the last run of the function has returned a value. */
   isDone?: boolean;
 }
@@ -32,7 +34,7 @@ interface Call {
   readonly given: (...values: never[]) => unknown;
   readonly request: string | null;
   readonly isWrite: boolean;
-  /** Whether the function itself has given the response the status of an error. */
+  /** Whether the function, or its handler before it, has given the response the status of an error. */
   readonly hasRefused: () => boolean;
   isOver: boolean;
   hasUsedDb: boolean;
@@ -115,7 +117,8 @@ export class CheckedDbs {
    */
   run<Second, Value>(given: (db: Db, second: Second) => Value, db: Db, second: Second, use: DbUse): Value {
     const isRefused = (): boolean => (use.status?.() ?? 0) >= 400;
-    const wasRefused = isRefused();
+    const status = use.status?.() ?? 0;
+    const wasRefused = isRefused() && (use.isOfHandler !== true || status >= 500 || COUNTED.has(status));
     const call: Call = {
       given,
       request: use.request,

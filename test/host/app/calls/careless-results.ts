@@ -87,6 +87,15 @@ export const carelessResults: App = async (app, { pool }) => {
       for (const name of ["a", "b"]) db.prepare(`${INSERT} returning id`).iterate(name);
     }),
   );
+  app.post("/refused-before", async (request, reply) => {
+    void reply.code(400);
+    return await pool.write(request, (db) => db.prepare(INSERT).run("refused before"));
+  });
+  app.post("/counted-before", async (request, reply) => {
+    void reply.code(401);
+    return await pool.write(request, (db) => db.prepare(INSERT).run("counted before"));
+  });
+  app.post("/null-read", () => pool.read(null as never, () => 1));
   app.post("/idle-refusal", async (request, reply) => {
     await pool.write(request, (db) => {
       if (db.prepare("update t set name = 'sold' where 0").run().changes === 0) void reply.code(409).send("no stock");

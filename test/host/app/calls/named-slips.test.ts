@@ -106,6 +106,19 @@ it("the log says where a file of routes gets its pool from, and not for another 
   expect(logged.map(({ err }) => err?.message.includes("app.register(routes, { ...options })"))).toEqual([true, false]);
 });
 
+it("the log asks for a `return` if a handler writes after reply.code(400), and not after 401", async () => {
+  expect([await post("/counted-before"), await post("/refused-before")]).toEqual(["401", "400"]);
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ reason: expect.stringContaining("Is a `return` missing before reply.code?") }]);
+  expect(logged[0]?.place).toContain(placeOf("/refused-before", "pool.write"));
+});
+
+it("the log says what a read takes in place of null", async () => {
+  expect(await post("/null-read")).toBe("500");
+  await until(() => logged.length > 0);
+  expect(JSON.stringify(logged[0])).toContain("must be linearizable or local");
+});
+
 it("the log does not say that a write commits which the host undoes because it returns its reply", async () => {
   expect(await post("/returned-refusal")).toBe("500");
   await until(() => logged.some(({ err }) => err?.message.includes("or a reply")));
