@@ -180,7 +180,7 @@ export class CheckedDbs {
     return this.#drops.getOrInsertComputed(source, dropsStatement);
   }
 
-  /** Of several unused statements one may be that of such a loop, so the log then names their write. */
+  /** The log names the write if several statements are unused, because one of them may belong to an empty loop. */
   #lookForDropped({ request, unused, unasked }: Call, ofWrite: CallTrace): void {
     const [first, second] = (unasked?.size ? unasked : unused) ?? [];
     if (first === undefined) return;

@@ -251,7 +251,7 @@ function entriesFor(
   });
   // After a restart it has to look for as long as any other proxy before it knows that something is over.
   if (nowMs - board.lookingMs < OVER_MS) return own;
-  // After a cut, the proxy that has told it has the better words: only it knows that it may have been cut off.
+  // This proxy leaves the all-clear to the one that saw the matter. Only that one knows whether it was cut off.
   const isLeftToOwner = (atMs: number): boolean => living.length > 0 && nowMs - atMs < OWNER_MS;
   const others = [...board.told.values()].filter(
     ({ about, to: place, count, atMs }) =>
