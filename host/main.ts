@@ -10,7 +10,7 @@ import { killSelf } from "../shared/runtime/kill-self.ts";
 import { processLog } from "../shared/runtime/process-log.ts";
 import { onReloadSignal } from "../shared/runtime/reload-signal.ts";
 import { nextStopSignal } from "../shared/runtime/stop-signal.ts";
-import { SystemdNotifier } from "../shared/runtime/systemd-notify.ts";
+import { DID_NOT_START, SystemdNotifier } from "../shared/runtime/systemd-notify.ts";
 import { growV8YoungGeneration } from "../shared/runtime/v8-heap.ts";
 import { systemClock } from "../shared/system-clock.ts";
 import { brokenProgram } from "../shared/wire/program-report.ts";
@@ -29,7 +29,7 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   const starting = startHostProcess({ config, id, log, onWait, onFileWait: manager.onFileWait });
   const { host, stop, reload } = await starting.catch(async (error: unknown) => {
     // systemd keeps the last status of a failed unit, which would still blame the vault.
-    await manager.notReady(`did not start: ${reasonOf(error)}`);
+    await manager.notReady(DID_NOT_START + reasonOf(error));
     throw error;
   });
   growV8YoungGeneration();

@@ -29,6 +29,9 @@ const MICROS_PER_MS = 1000;
 /** Time limit of each message, because a stopping node still has to hand over its pools. */
 const TIMEOUT_MS = 5000;
 
+/** The status of a unit whose node has ended at its start begins with this. The doctor reads the rest. */
+export const DID_NOT_START = "did not start: ";
+
 /** A line break would begin another message. */
 const statusLine = (text: string): string => `STATUS=${text.replaceAll(/\s+/g, " ")}`;
 

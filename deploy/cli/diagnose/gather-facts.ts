@@ -28,7 +28,7 @@ import { askCopies } from "../cluster/copies/ask-copies.ts";
 import { askRefusals, type Refusals } from "./ask-refusals.ts";
 import type { Difference } from "../cluster/copies/config-differences.ts";
 import type { DoctorFacts, HostFacts, KeyFacts, ProxyFacts, SecretFacts, TlsFacts } from "./findings/evidence/facts.ts";
-import { disabledUnits } from "./disabled-units.ts";
+import { readUnits } from "./read-units.ts";
 import { readOutgoingPorts } from "./outgoing-ports.ts";
 import { readMachine, withDiskWaits } from "./own-processes.ts";
 import { missingModules } from "../init/chosen-app.ts";
@@ -70,7 +70,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   const silentNodes = [...refusals].flatMap(([id, { cause }]) => (cause === "silent" ? [id] : []));
   const machine = await withDiskWaits(readMachine(file, own, new Set(silentNodes)), context.clock);
   const [units, busy, disks, differences] = await Promise.all([
-    disabledUnits(context.env),
+    readUnits(context.env),
     busyWorkers(file, snapshot, context),
     readDisks(file, own, machine, context.clock),
     differs ? differencesFrom(config, context) : new Map<string, readonly Difference[]>(),
@@ -83,7 +83,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     wallMs: context.clock.wallMs(),
     own,
     outgoingPorts: readOutgoingPorts(),
-    disabledUnits: units,
+    ...units,
     version: programVersion(),
     runtime: process.versions.node,
     status,

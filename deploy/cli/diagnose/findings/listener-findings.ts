@@ -198,7 +198,7 @@ function refusalFinding(
           follows: [
             [
               ...(own.has(id) ? [] : [trouble.network]),
-              ...(key === "control" ? [trouble.disk(id), trouble.vault] : []),
+              ...(key === "control" ? [trouble.disk(id), trouble.vault, trouble.unstarted(id)] : []),
             ],
           ],
         },

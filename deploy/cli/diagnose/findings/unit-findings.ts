@@ -1,9 +1,25 @@
-/** Whether the units that run on this machine come back after a reboot. Pure. */
-import { warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
+/** Whether the units of this machine have started, and come back after a reboot. Pure. */
+import { lastingError, trouble, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import type { DoctorFacts } from "./evidence/facts.ts";
 
-export function unitFindings({ disabledUnits: units = [] }: DoctorFacts): readonly FindingLine[] {
+const SUBJECT = "units";
+
+export const unitFindings = (facts: DoctorFacts): readonly FindingLine[] => [...unstarted(facts), ...disabled(facts)];
+
+/** systemd keeps the last words of a unit, so they count only while its host does not answer. */
+function unstarted({ hosts, startFailures }: DoctorFacts): readonly FindingLine[] {
+  return hosts.flatMap(({ host: { id }, refusal }) => {
+    const unit = `hotspare-host@${id}`;
+    const reason = startFailures?.get(unit);
+    if (reason === undefined || refusal?.cause !== "silent") return [];
+    const links = { states: [trouble.unstarted(id)], follows: [[trouble.disk(id), trouble.vault]] };
+    const mend = `correct that, then run as root: systemctl restart ${unit}`;
+    return [lastingError(SUBJECT, `the last start of ${id} failed: ${reason}`, mend, links)];
+  });
+}
+
+function disabled({ disabledUnits: units = [] }: DoctorFacts): readonly FindingLine[] {
   if (units.length === 0) return [];
   const text = `this machine would not start ${units.join(", ")} after a reboot`;
-  return [warning("units", text, `run as root: systemctl enable ${units.join(" ")}`)];
+  return [warning(SUBJECT, text, `run as root: systemctl enable ${units.join(" ")}`)];
 }

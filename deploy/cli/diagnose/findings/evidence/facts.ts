@@ -170,6 +170,8 @@ export interface DoctorFacts {
   readonly outgoingPorts: OutgoingPorts | null;
   /** Units that run on this machine, and that systemd would not start after a reboot. */
   readonly disabledUnits?: readonly string[];
+  /** By the name of a unit on this machine: why its last start has failed. */
+  readonly startFailures?: ReadonlyMap<string, string>;
   /** Of this command. */
   readonly version: string;
   readonly runtime: string;

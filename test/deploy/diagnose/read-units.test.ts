@@ -1,0 +1,53 @@
+/** What the doctor says of units that did not start, or that somebody has not enabled. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
+import { readUnits } from "../../../deploy/cli/diagnose/read-units.ts";
+import { temporaryFolder } from "../../shared/config/example-config.ts";
+import { facts, withStandby } from "./example-facts.ts";
+
+/** In the order in which systemd 252 prints them. */
+const shown = (unit: string, active: string, file: string, wantedBy = ""): string =>
+  `Id=${unit}.service\nRequiredBy=\nWantedBy=${wantedBy}\nActiveState=${active}\nUnitFileState=${file}\n`;
+
+/** Returns an environment in which this script is `systemctl`. */
+function withSystemctl(script: string): NodeJS.ProcessEnv {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, "systemctl"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  return { PATH: folder };
+}
+
+test("the doctor names the units that run and that nothing starts after a reboot, with one command for all", async () => {
+  const units = [
+    shown("hotspare-host@host-a", "active", "enabled", "multi-user.target"),
+    shown("hotspare-addresses@proxy-1", "active", "disabled"),
+    shown("hotspare-member@host-a", "active", "disabled", "shop.target"),
+    shown("hotspare-host@former", "failed", "disabled"),
+    shown("hotspare-proxy@proxy-1", "active", "disabled"),
+  ];
+  const found = await readUnits(withSystemctl(`printf '${units.join("\n")}'`));
+  expect(diagnose(facts(found)).filter(({ level }) => level !== "ok")).toMatchObject([
+    { level: "warning", mend: "run as root: systemctl enable hotspare-addresses@proxy-1 hotspare-proxy@proxy-1" },
+  ]);
+});
+
+test("the doctor names no unit where systemctl is missing or fails", async () => {
+  const nothing = { disabledUnits: [], startFailures: new Map() };
+  expect(await readUnits({ PATH: temporaryFolder() })).toEqual(nothing);
+  expect(await readUnits(withSystemctl("echo 'Failed to connect to bus' >&2; exit 1"))).toEqual(nothing);
+});
+
+test("the doctor says first why a host of this machine did not start, unless that host answers", async () => {
+  const unit = `${shown("hotspare-host@host-b", "failed", "enabled")}StatusText=did not start: Sett is not defined\n`;
+  const found = await readUnits(withSystemctl(`printf '${unit}'`));
+  const silent = withStandby({ report: null, clock: null, refusal: { cause: "silent", reason: "refused" } });
+  const [first, ...others] = diagnose({ ...silent, ...found });
+  expect(first).toMatchObject({
+    level: "error",
+    text: "the last start of host-b failed: Sett is not defined",
+    mend: "correct that, then run as root: systemctl restart hotspare-host@host-b",
+  });
+  expect(others.find(({ text }) => text.startsWith("host-b does not answer"))?.cause).toBe(first?.text);
+  expect(diagnose(facts(found)).filter(({ level }) => level !== "ok")).toEqual([]);
+});
