@@ -224,7 +224,7 @@ const TWO_LOST = 'docs/vault.md, "When two disks are lost"';
 const AFTER_MOUNT = "the member then ends, so start it again unless a supervisor does";
 
 function mendOf({ silent, fresh, damaged, replaced, room, isLost }: Troubled, here: string): string {
-  if (room !== null && !isLost) return room;
+  if (room !== null && !isLost) return [room, ...silent.map(startOf)].join(", and ");
   if (silent.length > 0) {
     const start = silent.map(startOf).join(" and ");
     // An empty folder in the place of an intact disk would throw a good copy away.

@@ -220,7 +220,7 @@ describe("the doctor, about the members of the vault", () => {
     const full = member("host-b", "votes", { freeBytes: 22 * 1024 ** 2 });
     const [found] = memberFindings(facts({ members: [member("host-a", "silent"), full, member("proxy-3")] }));
     expect(found?.text).toContain("the disk of host-b is nearly full. Writes are refused until two have room");
-    expect(found?.mend).toBe("free some space on the disk of host-b");
+    expect(found?.mend).toMatch(/^free some space on the disk of host-b, and start hotspare member --id host-a/);
   });
 
   it.each([
