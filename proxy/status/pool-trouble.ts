@@ -1,4 +1,5 @@
 /** Says why a pool has no primary or may soon have another one: for whom it waits, or who votes for what. Pure. */
+import type { Candidates } from "../core/failover/candidates.ts";
 import { maintenanceAt } from "../../shared/formats/revisions/decisions.ts";
 import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { isOpening, vaultWaitOf } from "../../shared/wire/eligibility.ts";
@@ -22,14 +23,15 @@ export interface PoolTrouble {
   readonly awaits: string | null;
 }
 
-/** @param able whether another host could take the pool over now. Returns `null` if all is well, or if there is nothing to say yet. */
+/** @param successors the other hosts that could take the pool over. Returns `null` if all is well, or if there is nothing to say yet. */
 export function poolTrouble(
   view: PoolView,
   state: ProxyState,
   nowMs: number,
   rules: Rules,
-  able: boolean,
+  successors: Candidates,
 ): PoolTrouble | null {
+  const able = successors.ranked.length > 0;
   const { incident, order, opinion, fence } = view;
   if (view.state === "waiting" && fence === null && isStillOpened(view.pool, [...state.hosts.values()]))
     return { text: STILL_OPENED, awaits: null };
@@ -38,7 +40,7 @@ export function poolTrouble(
   const isKept = order === null && maintenanceAt(state.decisions, nowMs + state.own.wallAheadMs) !== null;
   const kept = isKept ? keptText(view.pool, able) : null;
   if (view.state === "waiting" && (opinion === "waiting" || isKept))
-    return awaitedHost(view, state, nowMs, rules, { able, kept });
+    return awaitedHost(view, state, nowMs, rules, { successors, kept });
   if (incident === null || (view.state === "serving" && !isAccused)) return null;
   const cause = hasRestarted(view, state) ? "its host has restarted" : causeText(incident.cause, "its host");
   if (kept !== null && view.state === "serving") return { text: `${cause}. ${kept}`, awaits: null };
@@ -53,9 +55,15 @@ export function poolTrouble(
     return { text: `${cause}: ${ordered} is taking it over`, awaits: null };
   const agree = inFavour === 1 ? "1 proxy agrees" : `${inFavour} proxies agree`;
   const last = view.state === "waiting" && fence !== null ? `; ${fence.owner} ${deedOf(view, state)}` : "";
-  const lacks = able ? "which is enough for a takeover" : "but no host can take over now";
+  const lacks = able ? "which is enough for a takeover" : `but no host can take over ${whyNot(successors)}`;
   const outlook = inFavour < needed ? `and a takeover needs ${needed}` : lacks;
   return { text: `${cause}: ${agree}, ${outlook}${last}`, awaits: null };
+}
+
+/** Both reasons usually pass within seconds, as after the loss of a machine with a member of the vault. */
+function whyNot({ stableMs, withoutVault }: Candidates): string {
+  if (Number.isFinite(stableMs)) return "yet: one has just come back, and must first stay healthy for health.stable";
+  return withoutVault > 0 ? "until it has written to the vault again" : "now";
 }
 
 /** The cause of an incident is its first sign. A process that answers again makes that one untrue. */
@@ -85,8 +93,7 @@ function keptText(pool: PoolId, able: boolean): string {
 }
 
 interface Outlook {
-  /** Whether another host could take the pool over now. */
-  readonly able: boolean;
+  readonly successors: Candidates;
   /** What a maintenance prevents; `null`: there is none. */
   readonly kept: string | null;
 }
@@ -101,7 +108,7 @@ function awaitedHost(
   state: ProxyState,
   nowMs: number,
   rules: Rules,
-  { able, kept }: Outlook,
+  { successors, kept }: Outlook,
 ): PoolTrouble | null {
   const { fence, pool } = view;
   const { decisions } = state;
@@ -116,7 +123,7 @@ function awaitedHost(
   if (opinion.type !== "wait") return null;
   if (Number.isFinite(opinion.untilMs)) {
     const seconds = Math.max(1, Math.ceil((opinion.untilMs - nowMs) / 1000));
-    if (!able) return says(". No other host can take over now");
+    if (successors.ranked.length === 0) return says(`. No other host can take over ${whyNot(successors)}`);
     return says(`. If it does not return, another host may take over in ${seconds} s`);
   }
   const verdict = hosts.get(fence.owner as NodeId)?.verdict;

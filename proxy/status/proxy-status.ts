@@ -10,7 +10,7 @@ import { soleHostOf } from "../../shared/formats/revisions/pool-decisions.ts";
 import type { MemberState } from "../../shared/vault/members/member-states.ts";
 import { PROTOCOL } from "../../shared/wire/transport/protocol-range.ts";
 import { peerStateOf } from "../core/gossip/gossip.ts";
-import { candidates, lacksProgram } from "../core/failover/candidates.ts";
+import { candidates, lacksProgram, type Candidates } from "../core/failover/candidates.ts";
 import { hostLoad } from "../core/failover/host-load.ts";
 import { isUnreached, type HostHealth, type Verdict } from "../core/health/host-health.ts";
 import type { FailureKind } from "../core/health/probe-estimator.ts";
@@ -171,8 +171,9 @@ const seenPool = ({ pool: id, state, epoch, claim }: PoolView): SeenPool => ({
 function poolOutlook({ id, trouble }: { readonly id: PoolId; readonly trouble: string | null }, source: StatusSource) {
   const { config, state, parked, nowMs, rules } = source;
   const view = state.pools.get(id);
-  const able = view === undefined ? [] : successorsOf(view, source);
-  const found = view && trouble === null ? poolTrouble(view, state, nowMs, rules, able.length > 0) : null;
+  const successors = view === undefined ? NO_SUCCESSORS : successorsOf(view, source);
+  const able = successors.ranked.map(({ host }) => host);
+  const found = view && trouble === null ? poolTrouble(view, state, nowMs, rules, successors) : null;
   return {
     parked: parked(id),
     next: able[0] ?? null,
@@ -183,10 +184,12 @@ function poolOutlook({ id, trouble }: { readonly id: PoolId; readonly trouble: s
   };
 }
 
+const NO_SUCCESSORS: Candidates = { ranked: [], withoutVault: 0, stableMs: Infinity };
+
 /** By the rules of a takeover, as if the primary were gone. */
-function successorsOf(view: PoolView, { state, nowMs, rules }: StatusSource): NodeId[] {
+function successorsOf(view: PoolView, { state, nowMs, rules }: StatusSource): Candidates {
   const pool = rules.pools.find((own) => own.pool === view.pool);
-  if (pool === undefined || view.state === "exported") return [];
+  if (pool === undefined || view.state === "exported") return NO_SUCCESSORS;
   const { decisions, pools } = state;
   const owner = view.claim?.host ?? view.fence?.owner ?? null;
   const lone = soleHostOf(poolDecisions(decisions), view.pool);
@@ -195,9 +198,9 @@ function successorsOf(view: PoolView, { state, nowMs, rules }: StatusSource): No
   );
   const offline = excludedHosts(decisions, view.pool, [...state.hosts.keys()]);
   const load = (host: NodeId): number => hostLoad(pools, view.pool, host);
-  const { ranked } = candidates(others, { ...pool, offline, excluded: [], load }, nowMs, rules.settings);
+  const found = candidates(others, { ...pool, offline, excluded: [], load }, nowMs, rules.settings);
   // Proxies try a host without the program as the last one, but nobody may count on it.
-  return ranked.filter((health) => !lacksProgram(health, view.pool)).map(({ host }) => host);
+  return { ...found, ranked: found.ranked.filter((health) => !lacksProgram(health, view.pool)) };
 }
 
 function heardHost(health: HostHealth, { nowMs, rules }: StatusSource): HeardHost {

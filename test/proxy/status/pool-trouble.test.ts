@@ -42,6 +42,19 @@ test("the status promises no takeover where no other host could take the pool ov
   );
 });
 
+test("the status says that the other hosts only lack a fresh write to the vault", () => {
+  const world = new World();
+  const probe = { ...report(B).probe, ageMs: 60_000 };
+  for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 7) }, { probe }));
+  expect(statusOf(world.dead(A)).pools[0]?.trouble).toMatch(/take over until it has written to the vault again$/);
+});
+
+test("the status says that another host has just come back", () => {
+  const world = allRestarted().dead(C).dead(A);
+  world.heard(B, report(B, { fence: fence(A, 7) }, { bootId: report(C).bootId }));
+  expect(statusOf(world).pools[0]?.trouble).toContain("take over yet: one has just come back");
+});
+
 test("the status says during a maintenance for whom a pool waits, and not that proxies agree on a takeover", () => {
   const world = new World().atWork();
   const decided = { by: "kim", atMs: 0, reason: "disks" };
