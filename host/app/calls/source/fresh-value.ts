@@ -11,7 +11,7 @@ const LOGGED = /\b(?:console|log|logger)\.\w+\((?:[^()]|\([^()]*\))*\)/g;
 
 /** Returns why the response may be wrong; `null`: it may not. @param place of a call of the pool with a request. */
 export function freshValueAt(place: string): string | null {
-  const [, , call] = aroundCall(place);
+  const [before, , call] = aroundCall(place);
   if (!call.startsWith("write")) return null;
   const [rest = "", source = ""] = behindCall(place).map((code) => code.replaceAll(LOGGED, ""));
   if (/\breplayed\b/.test(rest)) return null;
@@ -21,6 +21,7 @@ export function freshValueAt(place: string): string | null {
   for (const [, name = "", made = ""] of startOfFunction(place).matchAll(DECLARED)) {
     const used = new RegExp(String.raw`(?:(?<![\w.])|(?<=\.\.\.))${name}\b(?!\s*(?::|=[^=]))`);
     if (!used.test(rest) && !new RegExp(String.raw`\$\{${name}\b`).test(source)) continue;
+    if (isBoundAnew(name, before.slice(before.lastIndexOf("\n")), rest)) continue;
     const cure = `Return \`${name}\` from the function of the write, and answer from \`value\``;
     if (isSetIn(inside, name))
       return `the function of the write sets \`${name}\`, and a takeover may run the handler again without that function. ${cure}`;
@@ -29,6 +30,13 @@ export function freshValueAt(place: string): string | null {
   }
   return null;
 }
+
+/** Whether the name gets the result of the write, or stands for something else after it. `start`: the line up to the call. */
+const isBoundAnew = (name: string, start: string, rest: string): boolean =>
+  new RegExp(String.raw`\b${name}\s*\}?\s*=[\s(]*await [\w.]*$`).test(start) ||
+  new RegExp(
+    String.raw`(?<![\w.])${name}\s*=(?![=>])|\b(?:const|let) [[{\w\s,:]*\b${name}\b|\b${name}\b[\w\s,]*\)?\s*=>`,
+  ).test(rest);
 
 /** The function may have a variable of that name itself. */
 const isSetIn = (code: string, name: string): boolean =>

@@ -2,7 +2,16 @@
  * Finds code that mixes up the results of the pool: that of a write has a `value`, and that of a read is the value. It
  * reads the source, so that the results stay as they are. In doubt it finds nothing.
  */
-import { aroundCall, CHAINED, dropsRows, fieldOfAwaited, isTested, sourceAt } from "./source-text.ts";
+import { isDeepStrictEqual } from "node:util";
+import {
+  aroundCall,
+  CHAINED,
+  dropsRows,
+  fieldOfAwaited,
+  isTested,
+  sourceAt,
+  withSubstitutions,
+} from "./source-text.ts";
 
 export interface MissedValue {
   readonly place: string;
@@ -16,7 +25,6 @@ const TAKE_VALUE = "Write const { value } = await pool.write(…)";
 const ALWAYS_OBJECT = `it is an object, whatever your function returns. ${TAKE_VALUE}`;
 const TAKEN =
   /(?:\b(?:const|let|var) |^\s*|\btry ?\{ ?)(?:(\w+)|\{([^}]*)\}|\[(\w+)\]|\[\{([^}]*)\}\])(?::[^=]+)?\s*=\s*await [\w.]*(?:write|read)\(/g;
-const COMMENT = /^\s*\/?\*.*|(?:^|\s)\/\/.*/;
 /** Such code lets calls overlap on purpose. */
 const CONCURRENT = /\bPromise\.|\.(?:then|catch)\(|\bvoid |\bawait \w+\s*(?:[;,)}]|$)/m;
 const IN_LISTS =
@@ -54,7 +62,7 @@ export function missedInWrite(place: string, value: unknown, source = ""): Misse
   return null;
 }
 
-/** Whether the line compares or tests the variable, or puts it into a text. SQL may have a column of that name. */
+/** Whether the line compares or tests the variable, or puts it into a text. */
 const usesAsValue = (name: string, text: string): boolean =>
   [
     String.raw`(?<![\w.])${name} ?(?:[!=]==|\?\?)`,
@@ -76,7 +84,8 @@ export function missedInRead(place: string, result: unknown, source = ""): Misse
     takenAt(place).fields.includes(field) && !(field in (Object(result) as object));
   if (Array.isArray(result) && isMissed("rows"))
     return { place, reason: "pool.read returns the rows themselves. Write const rows = await pool.read(…)" };
-  if (!isMissed("value")) return null;
+  // An empty object may stand for a missing row that has a column of that name.
+  if (!isMissed("value") || isDeepStrictEqual(result, {})) return null;
   return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
 }
 
@@ -140,13 +149,13 @@ interface Line {
 /** Returns the lines from the call on, and the variable that gets its result or its first element, or the fields that are taken from it. */
 function takenAt(place: string) {
   const [, line = 1, column = 1] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];
-  const lines = sourceAt(place)
+  const source = sourceAt(place)
     .split("\n", line + MAX_LINES)
-    .slice(line - 1)
-    .map((text, at): Line => ({
-      text: text.replace(COMMENT, ""),
-      place: place.replace(/(?::\d+)+$/, `:${line + at}`),
-    }));
+    .slice(line - 1);
+  // SQL may have a table with the name of the variable.
+  const lines = withSubstitutions(source.join("\n"))
+    .split("\n")
+    .map((text, at): Line => ({ text, place: place.replace(/(?::\d+)+$/, `:${line + at}`) }));
   // A line may have several calls. After `.then` or `.catch` the variable gets something else than the result.
   const isOfCall = ({ 0: text, index }: RegExpExecArray): boolean => index < column && column <= index + text.length;
   const taken = CHAINED.test(aroundCall(place)[1]) ? undefined : lines[0]?.text.matchAll(TAKEN).find(isOfCall);

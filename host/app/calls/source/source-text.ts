@@ -48,7 +48,7 @@ function codeAt(place: string): { readonly bare: string; readonly at: number } {
   return { bare: source.replaceAll(TEXT_OR_COMMENT, blank), at };
 }
 
-const blank = (text: string): string => " ".repeat(text.length);
+const blank = (text: string): string => text.replaceAll(/[^\n]/g, " ");
 const SUBSTITUTION = /(?<!\\)(\$\{[^{}`]*\})/;
 
 /** Replaces texts and comments by spaces, but keeps each `${…}` of a template. */

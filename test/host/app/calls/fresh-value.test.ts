@@ -34,6 +34,9 @@ it.each([
 it.each([
   ["answers from the value", ID, "return { id: value.id };", ""],
   ["only logs the id", ID, 'console.log("made", id); request.log.info(`made ${id}`); return value;', ""],
+  ["gives the variable the stored value", "let id = randomUUID();", "id = value.id; return { id };", ""],
+  ["declares the name anew", ID, "if (value) { const { id, at } = value; return { id, at }; }", ""],
+  ["has a parameter of that name", ID, "return value.map(({ id }) => id);", ""],
   ["answers with nothing", ID, "", ""],
   ["looks whether the write was repeated", ID, "return replayed ? value : id;", ""],
   ["takes the id from the client", "const id = request.body.id; const salt = randomBytes(8);", "return id;", ""],
@@ -54,6 +57,15 @@ it.each([
 ])("after %s and a write with %s the host judges `%s` as wrong: %s", (before, inside, after, isWrong) =>
   expect(isNamed(before, after, "", inside)).toBe(isWrong),
 );
+
+it.each([
+  "({ value: id } = await pool.write(request, (db) => insert(db, id)));",
+  "id = (await pool.write(request, (db) => insert(db, id))).value;",
+])("the host names no variable that gets the result of the write in %s", (write) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, `app.post("/", async (request) => { let id = randomUUID();\n${write}\nreturn { id };\n});`);
+  expect(freshValueAt(`${file}:2:${write.indexOf("write") + 1}`)).toBeNull();
+});
 
 it("the host names no counter that the name of a write raises", () => {
   const file = join(folder, "named.js");

@@ -55,6 +55,13 @@ it.each([
   expect(missedInLists(`${file}:1:25`, [[{ id: 1 }]]) !== null).toBe(isNamed);
 });
 
+it("a route may take a column named value from an empty object that stands for a missing row", () => {
+  const file = join(folder, "no-row.js");
+  writeFileSync(file, "const { value } = await pool.read(request, one);");
+  expect(missedInRead(`${file}:1:30`, {})).toBeNull();
+  expect(missedInRead(`${file}:1:30`, [])?.reason).toContain("only pool.write returns { value }");
+});
+
 it("a route may take a column named value from the first row of a read", () => {
   const file = join(folder, "first-row.js");
   writeFileSync(file, "const [{ value }] = await pool.read(request, all);");
@@ -83,6 +90,9 @@ it.each([
   ["let made = await pool.write(request, add); made = made.value; if (!made) return 404;", false],
   ["const u = await pool.read(r, get); if (!u) return 401; return (await pool.write(r, add)).value;", false],
   ["const u = await pool.read(r, get); const w = await pool.write(r, add); return w.lastInsertRowid;", true],
+  ['const t = await pool.write(request, add);\nlog("t.lastInsertRowid");\nreturn t.value;', false],
+  ["const t = await pool.write(request, (db) => db.prepare(`insert\n select t.lastInsertRowid from t`).get());", false],
+  ["const t = await pool.write(request, add);\nreturn `/items/${t.lastInsertRowid}`;", true],
   ["return (await pool.read(request, add)).value;", true],
   ["return (await pool.read(request, add)).lastInsertRowid;", false],
 ])("the host names a misread result in %j: %s", (source, isNamed) => {
