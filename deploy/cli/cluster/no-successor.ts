@@ -32,7 +32,7 @@ export function noSuccessorText(
   if (stale !== null) return `${what} (${stale})`;
   const why = (host: HostStatus): string => {
     const blind = proxies.filter(({ certificates = [] }) => isDataRejected(certificates, host.id));
-    if (blind.length === 0) return whyUnable(host, id);
+    if (blind.length === 0) return whyUnable(host, id, hosts.find((one) => one.id === primary)?.configHash ?? null);
     const rejected = `a certificate is rejected between it and ${blind.map((proxy) => proxy.id).join(" and ")}`;
     // A new certificate would not end a problem of the pool.
     const alarm = host.alarms.find((text) => text.startsWith(`${id}: `));
@@ -53,7 +53,8 @@ export function oldVaultText({ hosts, proxies }: Record<"hosts" | "proxies", rea
   return old.length === 0 || hosts.some(isOld) ? null : `proxies still expect the old vault: restart ${old.join(", ")}`;
 }
 
-function whyUnable(host: HostStatus, pool: string): string {
+/** @param configHash of the primary; `null`: unknown. */
+function whyUnable(host: HostStatus, pool: string, configHash: string | null): string {
   const { offline = null, health, reason, protocol = null, vault = null, alarms, hanging = [], roles } = host;
   if (offline !== null) return offline;
   if (health !== "up") return reason === null ? `it is ${health}` : `it is ${health}: ${causeText(reason)}`;
@@ -65,5 +66,8 @@ function whyUnable(host: HostStatus, pool: string): string {
   if (problem !== undefined) return problem.slice(pool.length + 2);
   // Here no operator has taken it out.
   if (role === "offline") return "it is starting";
+  // A host with the same configuration only has not opened the pool yet.
+  if (roles !== undefined && role === null && configHash !== null && (host.configHash ?? configHash) !== configHash)
+    return "it has another configuration than the primary, and has not opened this pool; see hotspare doctor";
   return role === "restoring" ? "it is restoring" : "it is not ready yet; see hotspare doctor";
 }

@@ -25,3 +25,14 @@ test("one proxy with an expired certificate does not speak for the others", () =
   expect(noSuccessorText(pool, [host], config, [blind, { id: "proxy-2" }])).toMatch(/^proxy-1 cannot order a failover/);
   expect(noSuccessorText(pool, [host], config, [blind, { ...blind, id: "proxy-2" }])).toMatch(/^no failover is/);
 });
+
+test.each([
+  ["another", "host-b: it has another configuration than the primary, and has not opened this pool"],
+  ["same", "host-b: it is not ready yet"],
+])("a standby without the pool and with %s configuration is told as: %s", (configHash, text) => {
+  const { config, status } = facts();
+  const pool = { ...status.pools[0]!, id: "main", primary: "host-a", able: [] };
+  const primary = { ...status.hosts[0]!, id: "host-a", health: "up" as const, alarms: [], configHash: "same" };
+  const standby = { ...primary, id: "host-b", roles: { shop: "standby" }, configHash };
+  expect(noSuccessorText(pool, [primary, standby], config, [])).toContain(text);
+});
