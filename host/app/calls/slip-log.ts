@@ -17,7 +17,7 @@ import { explainMissingObject, IN_ROUTE } from "./source/missing-object.ts";
 import { missedInHelper, type MissedValue } from "./source/missed-value.ts";
 import { fieldOfPromise } from "./source/source-text.ts";
 import { stateOf } from "./inner-promises.ts";
-import type { LostPart } from "./responses/lost-parts.ts";
+import { whyEmpty, type LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
 import { unawaitedHelper, unawaitedInHooks } from "./source/unawaited-helper.ts";
 import { applicationFiles } from "../../../shared/runtime/application-files.ts";
@@ -336,8 +336,7 @@ export class SlipLog {
 
   /** No error, because the write has committed. */
   emptied(value: LostPart["value"], place: string | null, request: string | null): void {
-    const reason = `JSON shows a ${value[Symbol.toStringTag]} as {}. Return [...set], or Object.fromEntries(map)`;
-    if (this.#isNew(place, JSON_EMPTY)) this.#log.warn({ place, request, reason }, JSON_EMPTY);
+    if (this.#isNew(place, JSON_EMPTY)) this.#log.warn({ place, request, reason: whyEmpty(value) }, JSON_EMPTY);
   }
 
   /** A listener of a WebSocket has not used the result of a call. */

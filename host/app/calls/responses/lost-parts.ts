@@ -1,4 +1,4 @@
-/** Finds what JSON shows as `{}`: a promise, as after `rows.map(async …)`, a map or a set. */
+/** Finds what JSON shows as `{}`: a promise, as after `rows.map(async …)`, a map, a set, or the result of a write under the schema of its value. */
 import type { FastifyInstance, FastifyRequest } from "fastify";
 
 /** The search looks at so many parts of a response. The first rows of a list show the slip. */
@@ -8,8 +8,22 @@ const MAX_OF_ONE = 30;
 export interface LostPart {
   /** From the response to the part, such as `.items[0]`. */
   readonly path: string;
-  readonly value: Promise<unknown> | Map<unknown, unknown> | Set<unknown>;
+  readonly value: Promise<unknown> | Map<unknown, unknown> | Set<unknown> | WholeResult;
 }
+
+interface WholeResult {
+  readonly lsn: unknown;
+  readonly replayed: unknown;
+}
+
+const isWholeResult = (value: unknown): value is WholeResult =>
+  isObject(value) && "lsn" in value && "replayed" in value;
+
+/** Says why the client gets `{}` for a part that is no promise, and what to return instead. */
+export const whyEmpty = (value: LostPart["value"]): string =>
+  isWholeResult(value)
+    ? "the schema of the response leaves nothing of the result of pool.write. Return its `value`"
+    : `JSON shows a ${value[Symbol.toStringTag]} as {}. Return [...set], or Object.fromEntries(map)`;
 
 /** Only a response that has a `{}` is searched. */
 export function watchLostParts(
@@ -22,7 +36,9 @@ export function watchLostParts(
     done(null, value);
   });
   fastify.addHook("onSend", (request, _reply, payload, done) => {
-    const part = typeof payload === "string" && payload.includes("{}") ? findLostPart(values.get(request)) : null;
+    const value = values.get(request);
+    if (payload === "{}" && isWholeResult(value)) found({ path: "", value }, request);
+    const part = typeof payload === "string" && payload.includes("{}") ? findLostPart(value) : null;
     if (part !== null) found(part, request);
     done(null, payload);
   });

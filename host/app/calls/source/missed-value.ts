@@ -41,6 +41,8 @@ export function missedInWrite(place: string, value: unknown, source = ""): Misse
   const inValue = (field: string): string => `\`${field}\` is in its \`value\`. ${TAKE_VALUE}`;
   const taken = fields.find(isOfValue);
   if (taken !== undefined) return { place, reason: inValue(taken) };
+  const unknown = fields.find((field) => field !== "" && !OF_RESULT.has(field));
+  if (unknown !== undefined) return { place, reason: `it has no \`${unknown}\`. ${TAKE_VALUE}` };
   if (isTested(place)) return { place, reason: ALWAYS_OBJECT };
   const compared =
     fields.includes("value") &&
@@ -80,6 +82,9 @@ export function missedInRead(place: string, result: unknown, source = ""): Misse
     return { place, reason: "the function of pool.read returns a method of its statement. Call it, as in all()" };
   if (Object.hasOwn(Object(result) as object, "lastInsertRowid") && source.includes(".run("))
     return { place, reason: "run() returns no rows. Call all() or get()" };
+  const compared = result === undefined ? comparedWithNull(place) : undefined;
+  if (compared)
+    return { place: compared.place, reason: "a missing row is undefined after pool.read, not null. Write if (!row)" };
   const isMissed = (field: string): boolean =>
     takenAt(place).fields.includes(field) && !(field in (Object(result) as object));
   if (Array.isArray(result) && isMissed("rows"))
@@ -87,6 +92,14 @@ export function missedInRead(place: string, result: unknown, source = ""): Misse
   // An empty object may stand for a missing row that has a column of that name.
   if (!isMissed("value") || isDeepStrictEqual(result, {})) return null;
   return { place, reason: "pool.read returns the rows themselves, and only pool.write returns { value }" };
+}
+
+function comparedWithNull(place: string): Line | undefined {
+  const { lines, name } = takenAt(place);
+  const scope = name === undefined ? [] : scopeOf(name, lines);
+  const isKnown = new RegExp(String.raw`\bundefined\b|!${name}\b|\b${name} ?\?`);
+  if (scope.some(({ text }) => isKnown.test(text))) return undefined;
+  return scope.find(({ text }) => new RegExp(String.raw`(?<![\w.])${name} ?[!=]== ?null\b`).test(text));
 }
 
 /** For the read of a worker. @param lists the rows of each statement. */
@@ -163,7 +176,12 @@ function takenAt(place: string) {
   return { lines, name, first, fields: namesIn(fieldOfAwaited(place) ?? list), fieldsOfFirst: namesIn(listOfFirst) };
 }
 
-const namesIn = (list: string): readonly string[] => list.split(",").map((part) => /\w+/.exec(part)?.[0] ?? "");
+/** A rest has no name, and a default may have commas of its own. */
+const namesIn = (list: string): readonly string[] =>
+  list
+    .replace(/[([].*/, "")
+    .split(",")
+    .map((part) => /^\s*(\w+)/.exec(part)?.[1] ?? "");
 
 /** Whether the variable was declared before, as outside a `try`. */
 const isAssigned = ([first]: readonly Line[]): boolean => /^\s*\w+\s*=|\btry ?\{ ?\w+\s*=/.test(first?.text ?? "");

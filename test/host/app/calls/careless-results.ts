@@ -95,6 +95,8 @@ export const carelessResults: App = async (app, { pool }) => {
     void reply.code(401);
     return await pool.write(request, (db) => db.prepare(INSERT).run("counted before"));
   });
+  const schema = { response: { 200: { type: "object", properties: { id: { type: "integer" } } } } };
+  app.post("/filtered-result", { schema }, (request) => pool.write(request, () => ({ id: 1 })));
   app.post("/null-read", () => pool.read(null as never, () => 1));
   app.post("/idle-refusal", async (request, reply) => {
     await pool.write(request, (db) => {

@@ -55,6 +55,17 @@ it.each([
   expect(missedInLists(`${file}:1:25`, [[{ id: 1 }]]) !== null).toBe(isNamed);
 });
 
+it.each([
+  ["if (row === null) return 404;", true],
+  ["if (row == null) return 404;", false],
+  ["if (row === null || row === undefined) return 404;", false],
+  ["if (!row) return 404;\nif (row.at === null) return 409;", false],
+])("the host names a route that tests for a missing row of a read with %j: %s", (test, isNamed) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, `const row = await pool.read(request, one);\n${test}`);
+  expect(missedInRead(`${file}:1:24`, undefined) !== null).toBe(isNamed);
+});
+
 it("a route may take a column named value from an empty object that stands for a missing row", () => {
   const file = join(folder, "no-row.js");
   writeFileSync(file, "const { value } = await pool.read(request, one);");
@@ -93,6 +104,9 @@ it.each([
   ['const t = await pool.write(request, add);\nlog("t.lastInsertRowid");\nreturn t.value;', false],
   ["const t = await pool.write(request, (db) => db.prepare(`insert\n select t.lastInsertRowid from t`).get());", false],
   ["const t = await pool.write(request, add);\nreturn `/items/${t.lastInsertRowid}`;", true],
+  ["const { result } = await pool.write(request, add);", true],
+  ["const { value: row, replayed, ...rest } = await pool.write(request, add);", false],
+  ["const { value = pick(a, b) } = await pool.write(request, add);", false],
   ["return (await pool.read(request, add)).value;", true],
   ["return (await pool.read(request, add)).lastInsertRowid;", false],
 ])("the host names a misread result in %j: %s", (source, isNamed) => {

@@ -48,6 +48,7 @@ it.each([
   ["/written-error", "Write `throw`", "pool.write"],
   ["/random-id", "`id` is random, and a takeover may run the handler again", "pool.write"],
   ["/read-in-write", "Read from the `db` of that write", "pool.read"],
+  ["/filtered-result", "Return its `value`", "/filtered-result"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
 ])("the log names the line at which %s loses a result, and no line that is right", async (path, reason, at) => {
   expect([await post("/right-results"), await post(path)]).toEqual(["200", "200"]);
