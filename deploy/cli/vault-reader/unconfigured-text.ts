@@ -16,13 +16,14 @@ export const ONE_OF_SEVERAL = "<new id>";
 /**
  * An id without data is not worth writing back. Neither is that of a pool that began by mistake in the place of one that
  * serves again, because that one would be lost in turn. `newer`: the pool that may have taken its place; `null`: none has.
- * `place`: that of the vault. `app`: the application that it probably had.
+ * `place`: that of the vault. `app`: the application that it probably had. `isNewerServer`: the newer pool runs a server.
  */
 export function unconfiguredAdvice(
   lost: UnconfiguredPool,
   newer: string | null,
   place: string,
   app: string | null = null,
+  isNewerServer = lost.isServer === true,
 ): string {
   const { pool, hasData, isServer } = lost;
   const away = awayText(pool, place);
@@ -36,7 +37,7 @@ export function unconfiguredAdvice(
       newer === ONE_OF_SEVERAL
         ? ["one of them", "that pool", "they are other pools, leave them as they are"]
         : [newer, `pool ${newer}`, `${newer} is another pool, leave it as it is`];
-    return `if ${which} is only a new id for it, write id: ${pool} into every copy of the configuration again, in place of that id; what ${that} has got meanwhile stays in the vault: get it with ${restore(newer, isServer)}; if ${unrelated}, and add the former entry of ${pool} to every copy, or get its data with ${restore(pool, isServer)}; if nobody needs the data of ${pool}, ${away}`;
+    return `if ${which} is only a new id for it, write id: ${pool} into every copy of the configuration again, in place of that id; what ${that} has got meanwhile stays in the vault: get it with ${restore(newer, isNewerServer)}; if ${unrelated}, and add the former entry of ${pool} to every copy, or get its data with ${restore(pool, isServer)}; if nobody needs the data of ${pool}, ${away}`;
   }
   if (isServer)
     return `it has the files of a server: get them with ${restore(pool, true)}, then ${away}; ${SERVE_BESIDE}`;

@@ -130,6 +130,12 @@ test("the doctor proposes a folder for the files of a server, and no entry of an
   expect(advice).toMatch(/--to orders-files, .* with a route that is free$/);
 });
 
+test("the doctor proposes a file for an application that has taken the place of a server", () => {
+  const lost = { ...ORDERS, isServer: true as const, beganMs: 0, writtenMs: seen.pools[0]!.beganMs! - 5000 };
+  const findings = diagnose(facts({ vault: { ...seen, unconfigured: [lost] } }));
+  expect(findings.find(({ text }) => text.includes("pool orders"))?.mend).toMatch(/--to main\.db.*--to orders-files/);
+});
+
 test("pool list tells nobody to forget a pool without data, which the command would refuse", () => {
   expect(unconfiguredAdvice({ ...ORDERS, hasData: false, writes: 0 }, null, MEMBERS)).toMatch(/^nothing, /);
 });

@@ -117,7 +117,8 @@ function unconfigured(lost: UnconfiguredPool, vault: Seen, facts: DoctorFacts): 
       unconfiguredAdvice(lost, ONE_OF_SEVERAL, place),
     );
   }
-  const advice = unconfiguredAdvice(lost, newer.pool, place);
+  const isServer = config.pools.some(({ id, run }) => id === newer.pool && run !== null);
+  const advice = unconfiguredAdvice(lost, newer.pool, place, null, isServer);
   // Nor does it say for which of several old pools a new one stands.
   const isRival = (other: UnconfiguredPool): boolean =>
     other !== lost && other.hasData && successorsOf(other, vault, facts).includes(newer);
