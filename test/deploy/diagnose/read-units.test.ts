@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import { readUnits } from "../../../deploy/cli/diagnose/read-units.ts";
+import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { facts, withStandby } from "./example-facts.ts";
 
@@ -38,7 +39,7 @@ test("the doctor names no unit where systemctl is missing or fails", async () =>
   expect(await readUnits(withSystemctl("echo 'Failed to connect to bus' >&2; exit 1"))).toEqual(nothing);
 });
 
-test("the doctor says first why a host of this machine did not start, unless that host answers", async () => {
+test("the doctor says first why a host of this machine did not start, unless that host answers or is offline", async () => {
   const unit = `${shown("hotspare-host@host-b", "failed", "enabled")}StatusText=did not start: Sett is not defined\n`;
   const found = await readUnits(withSystemctl(`printf '${unit}'`));
   const silent = withStandby({ report: null, clock: null, refusal: { cause: "silent", reason: "refused" } });
@@ -50,4 +51,7 @@ test("the doctor says first why a host of this machine did not start, unless tha
   });
   expect(others.find(({ text }) => text.startsWith("host-b does not answer"))?.cause).toBe(first?.text);
   expect(diagnose(facts(found)).filter(({ level }) => level !== "ok")).toEqual([]);
+  const change = { type: "offline", node: "host-b", last: false } as const;
+  const decisions = applyDecision(NO_DECISIONS, change, { by: "kim", atMs: 0, reason: "repair" })!;
+  expect(diagnose({ ...silent, ...found, decisions }).filter(({ subject }) => subject === "units")).toEqual([]);
 });
