@@ -23,7 +23,7 @@ export function unconfiguredAdvice(
   newer: string | null,
   place: string,
   app: string | null = null,
-  isNewerServer = lost.isServer === true,
+  isNewerServer = false,
 ): string {
   const { pool, hasData, isServer } = lost;
   const away = awayText(pool, place);

@@ -130,10 +130,14 @@ test("the doctor proposes a folder for the files of a server, and no entry of an
   expect(advice).toMatch(/--to orders-files, .* with a route that is free$/);
 });
 
-test("the doctor proposes a file for an application that has taken the place of a server", () => {
+test.each([
+  [["main"], /--to main\.db.*--to orders-files/],
+  [["main", "shop"], /--to new\.db.*--to orders-files/],
+])("the doctor proposes a file for the applications %j that have taken the place of a server", (ids, mend) => {
+  const pools = ids.map((id) => ({ ...seen.pools[0]!, pool: parsePoolId(id) }));
   const lost = { ...ORDERS, isServer: true as const, beganMs: 0, writtenMs: seen.pools[0]!.beganMs! - 5000 };
-  const findings = diagnose(facts({ vault: { ...seen, unconfigured: [lost] } }));
-  expect(findings.find(({ text }) => text.includes("pool orders"))?.mend).toMatch(/--to main\.db.*--to orders-files/);
+  const findings = diagnose(facts({ vault: { ...seen, pools, unconfigured: [lost] } }));
+  expect(findings.find(({ text }) => text.includes("pool orders"))?.mend).toMatch(mend);
 });
 
 test("pool list tells nobody to forget a pool without data, which the command would refuse", () => {

@@ -108,16 +108,16 @@ function unconfigured(lost: UnconfiguredPool, vault: Seen, facts: DoctorFacts): 
       `${text}; pool ${imported.pool} was imported later`,
       `if the pools that serve now have its data, ${awayText(lost.pool, place)}; otherwise ${unconfiguredAdvice(lost, null, place, app)}`,
     );
+  const isServer = replacing.every(({ pool }) => config.pools.some(({ id, run }) => id === pool && run !== null));
   // The vault does not say which of several new pools has the routes of this one.
   if (replacing.length > 1) {
     const names = replacing.map(({ pool }) => pool).join(", ");
     return lastingError(
       SUBJECT,
       `${text}; the pools ${names} are newer`,
-      unconfiguredAdvice(lost, ONE_OF_SEVERAL, place),
+      unconfiguredAdvice(lost, ONE_OF_SEVERAL, place, null, isServer),
     );
   }
-  const isServer = config.pools.some(({ id, run }) => id === newer.pool && run !== null);
   const advice = unconfiguredAdvice(lost, newer.pool, place, null, isServer);
   // Nor does it say for which of several old pools a new one stands.
   const isRival = (other: UnconfiguredPool): boolean =>
