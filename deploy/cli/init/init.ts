@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
+import { startObstacles } from "../../../shared/live-config/start-obstacles.ts";
 import { isLoopback } from "../../../shared/net/address.ts";
 import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
 import { ThreadedVault } from "../../../shared/vault/open/threaded-vault.ts";
@@ -89,6 +90,7 @@ async function run({ config: file, yes, json, app }: Options, context: CommandCo
     if (isUnread && part.includes(ANOTHER_SECRET)) context.warn(`hotspare: init creates ${part}`);
   const { config, vaultId, made } = await patiently(context, "testing the vault", () => initCluster(options));
   if (json) return print(JSON.stringify({ file: config.file, vaultId, made }));
+  for (const { message } of startObstacles(config)) context.warn(`a node cannot start with this: ${message}`);
   for (const part of made) print(`created ${part}`);
   if (token !== null) print(`The token for all spaces, shown only here: ${token}`);
   if (vaultId === null) return print(startMembers(config));

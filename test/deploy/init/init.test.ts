@@ -52,6 +52,15 @@ function stateOf({ file, secret, identity }: Cluster): unknown {
 }
 
 describe("hotspare init", () => {
+  it("warns of a setting with which a proxy cannot start", async () => {
+    const { file } = cluster();
+    mkdirSync(join(file, ".."));
+    writeFileSync(file, TEMPLATE.replace('"127.0.0.1:8090"', '"0.0.0.0:8090", gossip: "127.0.0.1:8190"'));
+    const { code, err } = await hotspare(["init", "--yes", "--config", file]);
+    expect(code).toBe(0);
+    expect(err).toMatch(/a node cannot start with this: .*proxies\[\]\.admin: found 0\.0\.0\.0/);
+  });
+
   it("makes a configuration, a secret that only the owner can read, and a vault whose id is in the configuration", async () => {
     const { file, secret, identity, options } = cluster();
     const { config, made } = await initCluster(options);
