@@ -70,7 +70,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   const silentNodes = [...refusals].flatMap(([id, { cause }]) => (cause === "silent" ? [id] : []));
   const machine = await withDiskWaits(readMachine(file, own, new Set(silentNodes)), context.clock);
   const [units, busy, disks, differences] = await Promise.all([
-    readUnits(context.env),
+    readUnits(context.env, context.clock),
     busyWorkers(file, snapshot, context),
     readDisks(file, own, machine, context.clock),
     differs ? differencesFrom(config, context) : new Map<string, readonly Difference[]>(),

@@ -5,6 +5,7 @@ import { expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import { readUnits } from "../../../deploy/cli/diagnose/read-units.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
+import { quickClock } from "../../quick-clock.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { facts, withStandby } from "./example-facts.ts";
 
@@ -27,7 +28,7 @@ test("the doctor names the units that run and that nothing starts after a reboot
     shown("hotspare-host@former", "failed", "disabled"),
     shown("hotspare-proxy@proxy-1", "active", "disabled"),
   ];
-  const found = await readUnits(withSystemctl(`printf '${units.join("\n")}'`));
+  const found = await readUnits(withSystemctl(`printf '${units.join("\n")}'`), quickClock);
   expect(diagnose(facts(found)).filter(({ level }) => level !== "ok")).toMatchObject([
     { level: "warning", mend: "run as root: systemctl enable hotspare-addresses@proxy-1 hotspare-proxy@proxy-1" },
   ]);
@@ -35,13 +36,13 @@ test("the doctor names the units that run and that nothing starts after a reboot
 
 test("the doctor names no unit where systemctl is missing or fails", async () => {
   const nothing = { disabledUnits: [], startFailures: new Map() };
-  expect(await readUnits({ PATH: temporaryFolder() })).toEqual(nothing);
-  expect(await readUnits(withSystemctl("echo 'Failed to connect to bus' >&2; exit 1"))).toEqual(nothing);
+  expect(await readUnits({ PATH: temporaryFolder() }, quickClock)).toEqual(nothing);
+  expect(await readUnits(withSystemctl("echo 'Failed to connect to bus' >&2; exit 1"), quickClock)).toEqual(nothing);
 });
 
 test("the doctor says first why a host of this machine did not start, unless that host answers or is offline", async () => {
   const unit = `${shown("hotspare-host@host-b", "failed", "enabled")}StatusText=did not start: Sett is not defined\n`;
-  const found = await readUnits(withSystemctl(`printf '${unit}'`));
+  const found = await readUnits(withSystemctl(`printf '${unit}'`), quickClock);
   const silent = withStandby({ report: null, clock: null, refusal: { cause: "silent", reason: "refused" } });
   const [first, ...others] = diagnose({ ...silent, ...found });
   expect(first).toMatchObject({
@@ -54,4 +55,13 @@ test("the doctor says first why a host of this machine did not start, unless tha
   const change = { type: "offline", node: "host-b", last: false } as const;
   const decisions = applyDecision(NO_DECISIONS, change, { by: "kim", atMs: 0, reason: "repair" })!;
   expect(diagnose({ ...silent, ...found, decisions }).filter(({ subject }) => subject === "units")).toEqual([]);
+});
+
+test("the doctor waits for the reason of a host that systemd is starting again, and not for ever", async () => {
+  const unit = `${shown("hotspare-host@host-b", "activating", "enabled")}NRestarts=3\nStatusText=`;
+  const mark = join(temporaryFolder(), "asked");
+  const script = `printf '${unit}'; if [ -e ${mark} ]; then echo 'did not start: no package'; fi; : > ${mark}`;
+  const { startFailures } = await readUnits(withSystemctl(script), quickClock);
+  expect([...startFailures]).toEqual([["hotspare-host@host-b", "no package"]]);
+  expect((await readUnits(withSystemctl(`printf '${unit}'`), quickClock)).startFailures.size).toBe(0);
 });

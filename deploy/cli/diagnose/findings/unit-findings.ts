@@ -1,18 +1,20 @@
 /** Whether the units of this machine have started, and come back after a reboot. Pure. */
 import { lastingError, trouble, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
+import { isOnlyStarting } from "../../../../shared/wire/vault-outage.ts";
 import type { DoctorFacts } from "./evidence/facts.ts";
 
 const SUBJECT = "units";
 
 export const unitFindings = (facts: DoctorFacts): readonly FindingLine[] => [...unstarted(facts), ...disabled(facts)];
 
-/** systemd keeps the last status of a unit. The doctor names it only if the host should answer, and does not. */
+/** systemd keeps the last status of a unit. The doctor names it only if the host should run, and is silent or was just starting. */
 function unstarted({ hosts, startFailures, decisions }: DoctorFacts): readonly FindingLine[] {
-  return hosts.flatMap(({ host: { id }, refusal }) => {
+  return hosts.flatMap(({ host: { id }, refusal, report }) => {
     const unit = `hotspare-host@${id}`;
     const reason = startFailures?.get(unit);
-    if (reason === undefined || refusal?.cause !== "silent" || exclusionReason(decisions, id) !== null) return [];
+    const isDown = report === null ? refusal?.cause === "silent" : isOnlyStarting(report.probe);
+    if (reason === undefined || !isDown || exclusionReason(decisions, id) !== null) return [];
     const links = { states: [trouble.unstarted(id)], follows: [[trouble.disk(id), trouble.vault]] };
     const mend = `correct that, then run as root: systemctl restart ${unit}`;
     return [lastingError(SUBJECT, `the last start of ${id} failed: ${reason}`, mend, links)];

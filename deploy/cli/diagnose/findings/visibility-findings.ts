@@ -31,7 +31,7 @@ export function visibilityFindings(facts: DoctorFacts): readonly FindingLine[] {
         SUBJECT,
         `${id} is starting`,
         `wait${probe.reason === undefined ? " some seconds" : `: ${probe.reason}`}. If it starts again and again, read the log of ${id}`,
-        { states: [trouble.unwritable(id)] },
+        { states: [trouble.unwritable(id)], follows: [[trouble.unstarted(id)]] },
       ),
     ),
     ...withoutVault(away, others.length === 0, facts),
