@@ -1,5 +1,7 @@
 /** Finds the processes that listen at the addresses of nodes on this machine: who runs them, and whether they are stopped. */
+import { statSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";
+import { dirname } from "node:path";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import {
@@ -18,7 +20,9 @@ export function readMachine(
   own: ReadonlySet<string>,
   silent: ReadonlySet<string> = new Set(),
 ): MachineFacts {
-  const listeners = readListeners();
+  const user = soleUserOf(config);
+  // A project in a home folder may name the ports of the cluster that is installed on the same machine.
+  const listeners = readListeners().filter(({ uid }) => user === null || uid === user || uid === ROOT);
   const nodes = [
     ...config.hosts.map(({ id, control }) => ({ id, address: control })),
     ...config.proxies.map(({ id, gossip }) => ({ id, address: gossip })),
@@ -33,6 +37,20 @@ export function readMachine(
     return { node, uid, pid, state: pid === null ? null : stateOf(pid) };
   });
   return { processes, load: loadavg()[0] ?? 0, cores: availableParallelism() };
+}
+
+const ROOT = 0;
+
+/** Returns the user who has the folder of the configuration, and who alone can read the secret; `null`: there is none. */
+function soleUserOf({ file, secret }: Config): number | null {
+  try {
+    const key = "file" in secret ? statSync(secret.file) : null;
+    return key !== null && key.uid !== ROOT && (key.mode & 0o044) === 0 && statSync(dirname(file)).uid === key.uid
+      ? key.uid
+      : null;
+  } catch {
+    return null;
+  }
 }
 
 /** Each sync is such a wait, so only one that lasts so long counts. */

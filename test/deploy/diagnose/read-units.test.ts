@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { diagnose } from "../../../deploy/cli/diagnose/findings/diagnose.ts";
 import { readUnits } from "../../../deploy/cli/diagnose/read-units.ts";
+import { INSTALLED } from "../../../deploy/cli/terminal/command.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { quickClock } from "../../quick-clock.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
@@ -42,7 +43,8 @@ test("the doctor names no unit where systemctl is missing or fails", async () =>
 
 test("the doctor says first why a host of this machine did not start, unless that host answers or is offline", async () => {
   const unit = `${shown("hotspare-host@host-b", "failed", "enabled")}StatusText=did not start: Sett is not defined\n`;
-  const found = await readUnits(withSystemctl(`printf '${unit}'`), quickClock);
+  const units = await readUnits(withSystemctl(`printf '${unit}'`), quickClock);
+  const found = { ...units, config: { ...facts().config, file: INSTALLED } };
   const silent = withStandby({ report: null, clock: null, refusal: { cause: "silent", reason: "refused" } });
   const [first, ...others] = diagnose({ ...silent, ...found });
   expect(first).toMatchObject({
@@ -52,6 +54,7 @@ test("the doctor says first why a host of this machine did not start, unless tha
   });
   expect(others.find(({ text }) => text.startsWith("host-b does not answer"))?.cause).toBe(first?.text);
   expect(diagnose(facts(found)).filter(({ level }) => level !== "ok")).toEqual([]);
+  expect(diagnose({ ...silent, ...units }).filter(({ subject }) => subject === "units")).toEqual([]);
   const change = { type: "offline", node: "host-b", last: false } as const;
   const decisions = applyDecision(NO_DECISIONS, change, { by: "kim", atMs: 0, reason: "repair" })!;
   expect(diagnose({ ...silent, ...found, decisions }).filter(({ subject }) => subject === "units")).toEqual([]);

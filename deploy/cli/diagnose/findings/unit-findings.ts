@@ -2,6 +2,7 @@
 import { lastingError, trouble, warning, type FindingLine } from "../../../../proxy/status/findings/finding-line.ts";
 import { exclusionReason } from "../../../../shared/formats/revisions/decisions.ts";
 import { isOnlyStarting } from "../../../../shared/wire/vault-outage.ts";
+import { INSTALLED } from "../../terminal/command.ts";
 import type { DoctorFacts } from "./evidence/facts.ts";
 
 const SUBJECT = "units";
@@ -9,7 +10,9 @@ const SUBJECT = "units";
 export const unitFindings = (facts: DoctorFacts): readonly FindingLine[] => [...unstarted(facts), ...disabled(facts)];
 
 /** systemd keeps the last status of a unit. The doctor names it only if the host should run, and is silent or was just starting. */
-function unstarted({ hosts, startFailures, decisions }: DoctorFacts): readonly FindingLine[] {
+function unstarted({ hosts, startFailures, decisions, config }: DoctorFacts): readonly FindingLine[] {
+  // The units run the installed cluster. Another one on this machine may have hosts with the same ids.
+  if (config.file !== INSTALLED) return [];
   return hosts.flatMap(({ host: { id }, refusal, report }) => {
     const unit = `hotspare-host@${id}`;
     const reason = startFailures?.get(unit);
