@@ -104,10 +104,15 @@ function flawOf(key: string, request: string | null): string | null {
 
 const COUNTER = /^(?:export )?(?:let|var) (\w+)(?:: number)? ?= ?\d/gm;
 
+/** Returns a counter at the top of the module at that place which the source uses. */
+function counterIn(source: string, place: string): string | undefined {
+  const words = new Set(source.match(/(?<![.\w])\w+/g));
+  return [...sourceAt(place).matchAll(COUNTER)].find(([, name = ""]) => words.has(name))?.[1];
+}
+
 function flawInSource(key: string, place: string): string | null {
   if (isQuoted(key, place)) return "never changes";
-  const words = new Set(sourceOfKey(place).match(/(?<![.\w])\w+/g));
-  const counter = [...sourceAt(place).matchAll(COUNTER)].find(([, name = ""]) => words.has(name))?.[1];
+  const counter = counterIn(sourceOfKey(place), place);
   return counter === undefined ? null : `comes from ${counter}, which begins anew after a restart or a takeover`;
 }
 
@@ -129,8 +134,17 @@ function isQuoted(text: string, place: string): boolean {
   return ['"', "'", "`"].some((quote) => source.includes(`${quote}${text}${quote}`));
 }
 
-export const MAY_BE_RANDOM = /[\da-z]{8}/;
+/** A cheap test of the text, before a look at its source. */
+export const MAY_DIFFER = { key: /[\da-z]{8}|:\d\d:/, name: /[\da-z]{8}|\d|req-/ } as const;
 export const MAKES_NEW = /\b(?:randomUUID|randomBytes|Math\.random|Date\.now)\(/;
+
+/** Returns whether the key or name of the write at the place is another one when a takeover runs the handler again. */
+export function differsInReplay(argument: "key" | "name", text: string, place: string): boolean {
+  const source = sourceOfKey(place, argument);
+  if (MAKES_NEW.test(source) || (/:\d\d:/.test(text) && source.includes("new Date()"))) return true;
+  // As keys these have warnings of their own, because they also repeat.
+  return argument === "name" && (/\b(?:req|request)\.id\b/.test(source) || counterIn(source, place) !== undefined);
+}
 
 const LINES_ABOVE = 10;
 

@@ -9,7 +9,7 @@ import {
   type CallTrace,
 } from "../../../shared/runtime/application-place.ts";
 import { REQUEST_HEADER } from "../../../shared/wire/headers.ts";
-import { DoubtfulKeys, MAKES_NEW, MAY_BE_RANDOM, sourceOfKey } from "./doubtful-keys.ts";
+import { differsInReplay, DoubtfulKeys, MAY_DIFFER } from "./doubtful-keys.ts";
 import { OWN_CALLBACK, OWN_CODE, type PoolCalls, type Slip } from "./pool-calls.ts";
 import { placeOfRoute } from "./route-place.ts";
 import { freshValueAt } from "./source/fresh-value.ts";
@@ -251,10 +251,10 @@ export class SlipLog {
 
   /** Only the source shows whether the handler has made a key, or its client. `findPlace` takes some time. */
   keyed(argument: "key" | "name", key: string, findPlace: () => string | null, request: string | null): void {
-    if (this.#lookups >= MAX_PLACES || !MAY_BE_RANDOM.test(key)) return;
+    if (this.#lookups >= MAX_PLACES || !MAY_DIFFER[argument].test(key)) return;
     this.#lookups += 1;
     const place = findPlace();
-    if (place === null || !this.#isNew(place, WRITE_KEYLESS) || !MAKES_NEW.test(sourceOfKey(place, argument))) return;
+    if (place === null || !this.#isNew(place, WRITE_KEYLESS) || !differsInReplay(argument, key, place)) return;
     const reason = `its ${argument} is another one in each attempt. Pass the request to pool.write, and only fixed names`;
     this.#log.warn({ place, request, reason }, WRITE_KEYLESS);
   }

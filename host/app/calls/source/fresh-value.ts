@@ -2,10 +2,14 @@
  * Finds a variable of a handler that would have another value after a takeover. The handler may then run once more, but the function
  * of its write does not: a random value is another one, and what that function sets stays empty. In doubt it finds nothing.
  */
-import { aroundCall, behindCall, startOfFunction } from "./source-text.ts";
+import { aroundCall, behindCall, startOfFunction, withSubstitutions } from "./source-text.ts";
 
 const DECLARED = /\b(?:const|let) (\w+)(?::[^=;]+)?\s*(?:=((?:(?!\b(?:const|let|if|for|await)\b)[^;])*))?/g;
 const RANDOM = /\b(?:random(?:UUID|Bytes|Int)?|nanoid|ulid|uuid(?:v?\d)?)\(/;
+const TIME = /\bDate\.now\(|\bnew Date\(\)/;
+/** A handler may well compare with the time after its write, so a time counts only in a response that calculates nothing. */
+const RESPONSE = /(?:\breturn\b|\.(?:send|redirect)\()[^;\n]*/g;
+const CALCULATES = /[<>]|\s-\s/;
 /** No client sees that. */
 const LOGGED = /\b(?:console|log|logger)\.\w+\((?:[^()]|\([^()]*\))*\)/g;
 
@@ -27,9 +31,16 @@ export function freshValueAt(place: string): string | null {
       return `the function of the write sets \`${name}\`, and a takeover may run the handler again without that function. ${cure}`;
     if (RANDOM.test(made) && !made.includes("=>") && used.test(written))
       return `\`${name}\` is random, and a takeover may run the handler again, but not its write. ${cure}`;
+    if (TIME.test(made) && !made.includes("=>") && used.test(written) && isInResponse(used, source))
+      return `\`${name}\` comes from the time, and a takeover may run the handler again, but not its write. ${cure}`;
   }
   return null;
 }
+
+const isInResponse = (used: RegExp, source: string): boolean =>
+  withSubstitutions(source)
+    .matchAll(RESPONSE)
+    .some(([response]) => used.test(response) && !CALCULATES.test(response));
 
 /** Whether the name gets the result of the write, or stands for something else after it. `start`: the line up to the call. */
 const isBoundAnew = (name: string, start: string, rest: string): boolean =>

@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { FastifyRequest } from "fastify";
 import type { App, Db } from "../../../../host/api/public.ts";
 
+let written = 0;
 const INSERT = "insert into t (name) values (?)";
 const BY_NAME = "select * from t where name = ?";
 
@@ -97,6 +98,9 @@ export const carelessResults: App = async (app, { pool }) => {
   });
   const schema = { response: { 200: { type: "object", properties: { id: { type: "integer" } } } } };
   app.post("/filtered-result", { schema }, (request) => pool.write(request, () => ({ id: 1 })));
+  app.post("/name-of-time", (request) => pool.write(request, new Date().toISOString(), () => 1));
+  app.post("/name-of-request", (request) => pool.write(request, `line-${request.id}`, () => 1));
+  app.post("/name-of-counter", (request) => pool.write(request, `line-${written++}`, () => 1));
   app.post("/null-read", () => pool.read(null as never, () => 1));
   app.post("/idle-refusal", async (request, reply) => {
     await pool.write(request, (db) => {

@@ -287,7 +287,7 @@ it("the log names the missing `await` if the handler refuses the request because
   await until(() => logged.some(({ place }) => place?.includes(placeOf("/exists", "pool.read"))));
 });
 
-it.each(["/keyless", "/random", "/named"])(
+it.each(["/keyless", "/random", "/named", "/name-of-time", "/name-of-request", "/name-of-counter"])(
   "the log names the write of %s, which a takeover may repeat",
   async (path) => {
     expect(await post(path)).toBe("200");

@@ -22,6 +22,8 @@ function isNamed(before: string, after: string, outside = "", inside = "return i
 
 it.each([
   [ID, "return { id };"],
+  ['const id = "order-" + Date.now();', "return { id };"],
+  ["const id = new Date().toISOString();", "return reply.redirect(`/orders/${id}`);"],
   [ID, "return reply.redirect(`/orders/${id}`);"],
   [ID, 'if (value) { reply.setCookie("session", id); }'],
   ['const id = crypto.randomBytes(16).toString("hex")', "return { token: id }"],
@@ -37,6 +39,13 @@ it.each([
   ["gives the variable the stored value", "let id = randomUUID();", "id = value.id; return { id };", ""],
   ["declares the name anew", ID, "if (value) { const { id, at } = value; return { id, at }; }", ""],
   ["has a parameter of that name", ID, "return value.map(({ id }) => id);", ""],
+  [
+    "only compares with the time",
+    "const id = Date.now();",
+    "if (value.at < id) { return 410; } return value.at > id;",
+    "",
+  ],
+  ["answers with a duration", "const id = Date.now();", "return { ms: Date.now() - id };", ""],
   ["answers with nothing", ID, "", ""],
   ["looks whether the write was repeated", ID, "return replayed ? value : id;", ""],
   ["takes the id from the client", "const id = request.body.id; const salt = randomBytes(8);", "return id;", ""],
