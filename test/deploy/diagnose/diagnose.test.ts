@@ -1057,3 +1057,11 @@ test("doctor promises no other host where only one may serve", () => {
   expect(promises(well)).toBe(true);
   expect(promises(configIs({ hosts: config.hosts.slice(0, 1) }))).toBe(false);
 });
+
+test("the doctor says to renew all expired certificates at once, although it learns nothing about the other machines", () => {
+  const concerns = [{ reason: "tls.control.cert: the certificate of CN=m2 expired on 2026-01-01", isRejected: true }];
+  const files = { cert: "node.crt", key: "node.key", ca: "ca.crt" };
+  const own = { section: "control", files, trouble: null, concerns, openKey: null } as const;
+  const [first] = diagnose(facts({ tls: [own] }));
+  expect(first?.mend).toContain("If the certificates of other machines have expired, too, renew all at once");
+});

@@ -33,9 +33,12 @@ export function certificateFindings(facts: DoctorFacts): readonly FindingLine[] 
   ];
 }
 
+const ALL_AT_ONCE =
+  ". If the certificates of other machines have expired, too, renew all at once: requests may fail from the first renewal to the last";
+
 function ownFindings(
   { section, files, trouble: reason, concerns, openKey, denied }: TlsFacts,
-  { wallMs, status, own }: DoctorFacts,
+  { wallMs, status, own, config }: DoctorFacts,
 ): readonly FindingLine[] {
   const links = section === "control" ? { states: [trouble.stranger] } : {};
   if (reason !== null) return [lastingError(SUBJECT, reason, unusableCure(reason, { section, files }), links)];
@@ -45,9 +48,12 @@ function ownFindings(
   const mendOf = (concern: string): string => {
     const [cure, isOver] = [authorityCure(concern) ?? renew, concern.includes("expired on")];
     if (NOT_YET.test(concern) || (isOver && hasJumped)) return `${setClockOf("this machine")}. If it is right, ${cure}`;
-    return isOver
-      ? `${cure}${section === "data" ? orderOfRenewal(status) : ""}. If today is not ${today}, set the clock of this machine instead`
-      : cure;
+    if (!isOver) return cure;
+    const order = section === "data" ? orderOfRenewal(status) : "";
+    // With an expired certificate this machine may learn nothing about the others.
+    const isUnsure =
+      order === "" && (section === "control" || section === "data") && config.hosts.some(({ id }) => !own.has(id));
+    return `${cure}${order}. If today is not ${today}, set the clock of this machine instead${isUnsure ? ALL_AT_ONCE : ""}`;
   };
   return [
     ...concerns.map(({ reason: concern, isRejected }) =>
