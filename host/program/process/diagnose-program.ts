@@ -26,6 +26,8 @@ const LOOK_MS = 2000;
 const LATER_MS = 30_000;
 const TRANSACTION_LOOK_MS = 4000;
 const TRANSACTION_LOOKS = 3;
+/** A long request, such as an import, may need its transaction. */
+const LOOKS_BESIDE_REQUEST = 7;
 /** The longest request of many is served within this time. */
 const SILENT_MS = 10_000;
 /** A program may ignore the path of the host, and work on a long request or two. */
@@ -88,13 +90,18 @@ async function findTransaction(
   { program, requests, health, clock }: DiagnoseOptions,
   signal: AbortSignal,
 ): Promise<void> {
+  let before = new Set<unknown>();
   for (let looks = 0; !signal.aborted;) {
     await sleep(clock, TRANSACTION_LOOK_MS, signal).catch(() => undefined);
-    // A request may have a transaction of its own.
-    const file = signal.aborted || requests.size > 0 ? null : openTransactionOf(program.pid);
+    // A new request may have a transaction of its own. An old one may never get its answer, and must not hide one for ever.
+    const hasNew = !before.isSupersetOf(requests);
+    before = new Set(requests);
+    if (signal.aborted || hasNew) continue;
+    const file = openTransactionOf(program.pid);
     looks = file === null ? 0 : looks + 1;
-    if (looks < TRANSACTION_LOOKS) continue;
-    const problem = `the program keeps a transaction open in ${file}, outside of any request. What it writes there is lost unless it commits: is a rollback missing after an error?`;
+    if (looks < (requests.size === 0 ? TRANSACTION_LOOKS : LOOKS_BESIDE_REQUEST)) continue;
+    const where = requests.size === 0 ? "outside of any request" : "beside a request that it has not answered";
+    const problem = `the program keeps a transaction open in ${file}, ${where}. What it writes there is lost unless it commits: is a rollback missing after an error?`;
     health.found(problem, 2 * TRANSACTION_LOOK_MS);
   }
 }

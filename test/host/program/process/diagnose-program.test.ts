@@ -57,3 +57,24 @@ test("a program hangs if its runtime takes many requests, and its code answers n
   await diagnoseProgram({ pool: "notes", program, folder, requests, health, clock: quickClock }, found.signal);
   expect(found.signal.reason).toMatch(/^the program hangs/);
 });
+
+test.runIf(process.platform === "linux").each([
+  [[], "outside of any request"],
+  [["unanswered"], "beside a request that it has not answered"],
+])("an open transaction is named with the requests %j under way", async (requests, words) => {
+  const folder = { path: mkdtempSync(join(tmpdir(), "hs-diagnose-")), hasDatabase: true, files: new Map() };
+  onTestFinished(() => rmSync(folder.path, { recursive: true }));
+  const begin = `globalThis.db = new (require("node:sqlite").DatabaseSync)("app.db");
+    db.exec("pragma journal_mode = wal; create table t (a); begin; insert into t values (1)");`;
+  const server = spawn(process.execPath, ["-e", begin + SERVER], {
+    cwd: folder.path,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  child = server;
+  const program = { pid: server.pid ?? 0, port: Number(String(await once(server.stdout, "data"))) };
+  const found = new AbortController();
+  const health = { found: (problem: string) => found.abort(problem), noticed: () => undefined, answers: 0 };
+  const options = { pool: "notes", program, folder, requests: new Set(requests), health, clock: quickClock };
+  await diagnoseProgram(options, found.signal);
+  expect(found.signal.reason).toMatch(new RegExp(`^the program keeps a transaction open in .*app.db, ${words}`));
+});
