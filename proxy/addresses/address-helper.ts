@@ -47,6 +47,10 @@ export interface AddressHelperOptions {
 const GONE_MS = 1000;
 /** A longer time between two messages is a pause of this proxy, in which the helper had nothing to answer. */
 const MAX_GAP_MS = 100;
+/** After a silence of this length the helper removes its addresses: `SILENCE` and `MAX_PATIENCE` in its source. */
+const [LEAST_PATIENCE_MS, MOST_PATIENCE_MS] = [500, 2500];
+/** Time to read the beats that have waited during a pause, and fresh ones after them. */
+const WAKE_MS = 200;
 const RETRY_MS = 100;
 const MAX_ANSWER = 16_384;
 
@@ -58,6 +62,10 @@ export class AddressHelper {
   /** For how long this proxy has asked without an answer, until `#countedMs`. */
   #silentMs = Number.POSITIVE_INFINITY;
   #countedMs = 0;
+  /** When the helper removes its addresses, unless it gets another message. */
+  #lapseMs = Number.POSITIVE_INFINITY;
+  /** Until when this proxy sends no message, because it has just woken up. */
+  #wakingMs = Number.NEGATIVE_INFINITY;
   #number = 0;
   #retry: Cancel = () => undefined;
   #closed = false;
@@ -88,6 +96,11 @@ export class AddressHelper {
     const nowMs = this.#options.clock.monotonicMs();
     this.#silentMs += Math.min(MAX_GAP_MS, nowMs - this.#countedMs);
     this.#countedMs = nowMs;
+    // After a pause the proxy first reads old beats, by which it still seems to be the holder. The helper has removed the
+    // address meanwhile, and would take the clients back from the new holder.
+    if (nowMs > this.#lapseMs) [this.#lapseMs, this.#wakingMs] = [Number.POSITIVE_INFINITY, nowMs + WAKE_MS];
+    if (nowMs < this.#wakingMs) return;
+    this.#lapseMs = nowMs + Math.min(MOST_PATIENCE_MS, Math.max(LEAST_PATIENCE_MS, patienceMs));
     this.#number += 1;
     // A helper that reads nothing gets no more: it would read old wishes later.
     if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted, patienceMs));

@@ -2,9 +2,11 @@
  * Clients that know one floating address, while the machine that has it fails in every way. Real proxies, hosts and
  * helpers on machines with a network of their own. Needs root.
  */
+import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterEach, describe, expect, it, onTestFinished } from "vitest";
 import { MAIN } from "../program.ts";
 import { until } from "../until.ts";
 import { AddressCluster, HELPER, MACHINES } from "./addresses/address-cluster.ts";
@@ -98,6 +100,38 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
       await until(() => bothSay(false));
     },
   );
+
+  it("stay with the new holder when the last one wakes from a pause, and reads old beats", LONG, async () => {
+    // The others wait longer for a silent holder, as on a busy machine. So many beats without news wait for it.
+    cluster = new AddressCluster({ extra: "health: { timeout: 2s }" });
+    cluster.startAll();
+    const [holder = ""] = await cluster.settled();
+    await cluster.write();
+    await cluster.signal("proxy", holder, "SIGSTOP");
+    await movedFrom(holder);
+    // The helper adds the address for a moment to reset its connections, at the latest after 2.5 s of silence.
+    await sleep(4000);
+    const [command = "", ...args] = [...cluster.lan.launcher(holder), "ip", "monitor", "address"];
+    const monitor = spawn(command, args);
+    onTestFinished(() => void monitor.kill());
+    let changes = "";
+    monitor.stdout.on("data", (text) => (changes += String(text)));
+    // An address of its own shows that the monitor has seen everything before it.
+    const mark = (address: string): Promise<void> =>
+      until(
+        () => {
+          cluster.lan.run(holder, "ip", "address", "replace", `${address}/8`, "dev", "lo");
+          return changes.includes(address);
+        },
+        { everyMs: 50 },
+      );
+    await mark("127.0.0.8");
+    await cluster.signal("proxy", holder, "SIGCONT");
+    await until(() => cluster.isReady(holder), { everyMs: 100 });
+    await cluster.written(500);
+    await mark("127.0.0.9");
+    expect(changes).not.toContain(` ${cluster.addresses[0]}/`);
+  });
 
   it("find the one holder again when proxies that heard nothing of each other hear it", LONG, async () => {
     cluster = new AddressCluster();
