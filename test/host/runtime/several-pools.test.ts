@@ -2,7 +2,7 @@
  * One host with several pools, each in its own thread: pools are added, removed, fail and recover, without affecting
  * the others.
  */
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
@@ -162,12 +162,21 @@ test("pools answer again after their sockets were deleted, and report an alarm w
   await serving("one", "two");
   const before = await probed();
   const sockets = join(folder, "data", "sockets");
-  for (const name of readdirSync(sockets)) rmSync(join(sockets, name));
+  for (const name of readdirSync(sockets)) rmSync(join(sockets, name), { force: true });
   for (const pool of ["one", "two"]) await until(async () => (await ask(pool, "/spaces/x", "PUT")) === 201);
   expect((await probed()).get("one")?.epoch).toBe(before.get("one")?.epoch);
 
-  rmSync(sockets, { recursive: true });
-  writeFileSync(sockets, "in the way");
+  // A pool answers at its first socket while its thread still creates the others, and the folder with them.
+  await until(() => {
+    renameSync(sockets, join(mkdtempSync(join(folder, "aside-")), "sockets"));
+    try {
+      writeFileSync(sockets, "in the way");
+      return true;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === "EISDIR") return false;
+      throw error;
+    }
+  });
   // Each pool has a thread of its own, which notices it for itself.
   await until(async () => {
     const now = await probed();
