@@ -111,7 +111,7 @@ describe.skipIf(noLan !== null)("clients of one floating address (root, ip, perl
     await movedFrom(holder);
     // The helper adds the address for a moment to reset its connections, at the latest after 2.5 s of silence.
     await sleep(4000);
-    const [command = "", ...args] = [...cluster.lan.launcher(holder), "ip", "monitor", "address"];
+    const [command, ...args] = [...cluster.lan.launcher(holder), "ip", "monitor", "address"];
     const monitor = spawn(command, args);
     onTestFinished(() => void monitor.kill());
     let changes = "";
