@@ -62,10 +62,10 @@ export class AddressHelper {
   /** For how long this proxy has asked without an answer, until `#countedMs`. */
   #silentMs = Number.POSITIVE_INFINITY;
   #countedMs = 0;
-  /** When the helper removes its addresses, unless it gets another message. */
+  /** A later call of `tell` ends a pause in which the helper has removed its addresses. */
   #lapseMs = Number.POSITIVE_INFINITY;
-  /** Until when this proxy sends no message, because it has just woken up. */
-  #wakingMs = Number.NEGATIVE_INFINITY;
+  /** For how long this proxy must still run before its next message, because it has just woken up. */
+  #wakingMs = 0;
   #number = 0;
   #retry: Cancel = () => undefined;
   #closed = false;
@@ -94,13 +94,14 @@ export class AddressHelper {
   /** @param patienceMs for how long the other proxies would wait for this one. An older helper ignores it. */
   tell(wanted: readonly WantedAddress[], patienceMs = 0): void {
     const nowMs = this.#options.clock.monotonicMs();
-    this.#silentMs += Math.min(MAX_GAP_MS, nowMs - this.#countedMs);
+    const ranMs = Math.min(MAX_GAP_MS, nowMs - this.#countedMs);
+    this.#silentMs += ranMs;
     this.#countedMs = nowMs;
     // After a pause the proxy first reads old beats, by which it still seems to be the holder. The helper has removed the
     // address meanwhile, and would take the clients back from the new holder.
-    if (nowMs > this.#lapseMs) [this.#lapseMs, this.#wakingMs] = [Number.POSITIVE_INFINITY, nowMs + WAKE_MS];
-    if (nowMs < this.#wakingMs) return;
+    this.#wakingMs = nowMs > this.#lapseMs ? WAKE_MS : Math.max(0, this.#wakingMs - ranMs);
     this.#lapseMs = nowMs + Math.min(MOST_PATIENCE_MS, Math.max(LEAST_PATIENCE_MS, patienceMs));
+    if (this.#wakingMs > 0) return;
     this.#number += 1;
     // A helper that reads nothing gets no more: it would read old wishes later.
     if (this.#socket?.writableLength === 0) this.#socket.write(lineOf(this.#number, wanted, patienceMs));
