@@ -26,9 +26,12 @@ const PATIENCE_MS = 10_000;
  */
 export async function awaitVault(options: AwaitVaultOptions): Promise<HostVault> {
   const { open, waits, onWait, clock, random } = options;
+  // Members without a majority are slow before they fail, and at each attempt. Their reason says more than "no answer".
+  let whySlow = NO_ANSWER;
   for (;;) {
     const vault = open();
-    const cancel = deadline(clock, PATIENCE_MS, () => onWait(NO_ANSWER));
+    const beganMs = clock.monotonicMs();
+    const cancel = deadline(clock, PATIENCE_MS, () => onWait(whySlow));
     try {
       await checkHostVault(vault, options, random);
       return vault;
@@ -36,6 +39,7 @@ export async function awaitVault(options: AwaitVaultOptions): Promise<HostVault>
       await vault.close();
       if (!waits || !mayAppear(error)) throw error;
       onWait(reasonOf(error));
+      whySlow = clock.monotonicMs() - beganMs < PATIENCE_MS ? NO_ANSWER : reasonOf(error);
     } finally {
       cancel();
     }
