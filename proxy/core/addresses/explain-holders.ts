@@ -4,6 +4,9 @@ import type { AddressEvent } from "./address-events.ts";
 import { UNHEARD_MS, UNROUTED_MS, type HolderRules, type HolderState } from "./holder-state.ts";
 import { membersOf } from "./step-holders.ts";
 
+/** So long after its own pause a proxy has learnt of each move that the pause has caused. */
+const AFTER_PAUSE_MS = 2000;
+
 /** Returns the other proxies that this one hears, and whose machines cannot have the address. */
 export const unableFor = (state: HolderState, address: string, nowMs: number, rules: HolderRules): NodeId[] =>
   membersOf(state, nowMs, rules)
@@ -47,6 +50,8 @@ export function whyMoved(
   );
   if (isBetter && !last.fitness.routed && last.routedForMs > UNROUTED_MS / 2)
     return `${from} has no host for some pool, or a certificate of it has expired or is not valid yet`;
+  if (from === rules.self && state.pause !== null && nowMs - state.pause.endMs < AFTER_PAUSE_MS)
+    return `${from} did not run for ${(state.pause.forMs / 1000).toFixed(1)} s, through load or a pause of its machine`;
   const hasOthers = [...last.claims.keys()].some((other) => other !== address);
   return `${hasOthers ? "the shares were uneven, or " : ""}${holder} missed the beats of ${from}, through load or the network`;
 }

@@ -207,6 +207,8 @@ export interface HolderState {
   readonly peers: ReadonlyMap<NodeId, HolderPeer>;
   /** The last step: this proxy ran then. */
   readonly seenMs: number;
+  /** The last time in which it did not run, and which the others may have taken for its end. No decision uses it. */
+  readonly pause: { readonly forMs: number; readonly endMs: number } | null;
   /** All holders as text, and since when that is so. */
   readonly layout: string;
   readonly layoutMs: number;
@@ -243,6 +245,7 @@ export const newHolderState = (nowMs: number): HolderState => ({
   knownMs: new Map(),
   peers: new Map(),
   seenMs: nowMs,
+  pause: null,
   layout: "",
   layoutMs: nowMs,
   calmMs: nowMs,
@@ -303,7 +306,8 @@ export function withoutOwnPause(state: HolderState, nowMs: number): HolderState 
   const pausedMs = nowMs - state.seenMs - BEAT_MS;
   if (pausedMs < BEAT_MS) return { ...state, seenMs: nowMs };
   const peers = [...state.peers].map(([id, peer]) => [id, { ...peer, heardMs: peer.heardMs + pausedMs }] as const);
-  const awake = { ...state, seenMs: nowMs, peers: new Map(peers) };
+  const pause = pausedMs < SILENT_MS ? state.pause : { forMs: pausedMs, endMs: nowMs };
+  const awake = { ...state, seenMs: nowMs, pause, peers: new Map(peers) };
   const claims = new Map([...state.claims].filter(([address]) => state.announced.has(address)));
   if (pausedMs <= MAX_SLACK_MS + MAX_SILENT_MS || claims.size === state.claims.size) return awake;
   // The others have given its unfinished takeovers up, and the last holder may be back. So it listens, and decides anew.

@@ -39,6 +39,16 @@ test.each<[string, HolderState, number]>([
   expect(whyMoved(state, MOVE, nowMs, RULES)).toBe(cause);
 });
 
+test("a proxy that has lost its address in a pause names that pause, but not for a later move", () => {
+  const lost = { address, from: FIRST, holder: SECOND };
+  const woken = stepHolders({ ...heard({}), own: WELL }, { type: "tick" }, 8050, RULES);
+  expect(whyMoved(woken, lost, 8300, RULES)).toBe(
+    "proxy-1 did not run for 8.0 s, through load or a pause of its machine",
+  );
+  expect(whyMoved(woken, MOVE, 8050, RULES)).not.toContain("did not run");
+  expect(whyMoved(woken, lost, 20_000, RULES)).toContain("missed the beats");
+});
+
 test("the first holder of an address needs no reason", () => {
   expect(whyMoved(heard({}), { ...MOVE, from: null }, 0, RULES)).toBeNull();
 });
