@@ -115,5 +115,8 @@ function isMisused(variable: string, code: string): boolean {
   const first = new RegExp(
     String.raw`(?:(${TAKEN})|(?<![\w.]))${variable}\b(${FIELD}|(?<!\bawait \w+)${TESTED})?`,
   ).exec(code);
-  return (first?.[1] ?? first?.[2]) !== undefined;
+  if (first === null || (first[1] ?? first[2]) === undefined) return false;
+  // `if (loading) await loading` asks whether there is a promise.
+  const awaitedNext = new RegExp(String.raw`^\)\s*\{?\s*(?:return |\w+\s*=\s*)?await ${variable}\b`);
+  return first[2] !== undefined || !awaitedNext.test(code.slice(first.index + first[0].length));
 }
