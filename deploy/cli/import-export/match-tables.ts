@@ -6,7 +6,14 @@ import type { DatabaseSync } from "node:sqlite";
 import { foldName, quoteName } from "../../../host/store/sqlite/sql-tokens.ts";
 import { CARRIED_TIME } from "../../../host/app/jobs/tables/commit-values.ts";
 import { hasJobTime } from "./plain-database.ts";
-import { columnsOf, hasHiddenRowid, type SourceColumn, type SourceFile } from "./source/source-file.ts";
+import {
+  columnsOf,
+  hasCollatedKey,
+  hasHiddenRowid,
+  keyOf,
+  type SourceColumn,
+  type SourceFile,
+} from "./source/source-file.ts";
 import { isSystemName } from "../../../host/store/sqlite/system-names.ts";
 
 export interface MatchedTable {
@@ -65,15 +72,27 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
         `the application has no table ${name}. Leave it out with --without ${name}, or add what --schema prints`,
       );
     else {
-      const hasRowid = hasHiddenRowid(source, name);
+      const number = numberOfRow(source, name);
       const carriesTime = name === "job_schedules" && hasJobTime(source.database);
       tables.push(
-        matchColumns(table, columnsOf(state, table), source.columns(name), { problems, hasRowid, carriesTime }),
+        matchColumns(table, columnsOf(state, table), source.columns(name), { problems, number, carriesTime }),
       );
     }
   }
   if (problems.length > 0) throw source.refusal(problems.join("; "));
   return { tables, absent: own.filter((name) => !wanted.some((other) => same(other, name))), derived };
+}
+
+/** Returns the expression that gives a row of the file its value for a new key; `null`: its number is a column already. */
+function numberOfRow(source: SourceFile, table: string): string | null {
+  const columns = source.columns(table);
+  // A column of the file may have one of these names, and then hides the rowid.
+  if (hasHiddenRowid(source, table))
+    return ["rowid", "_rowid_"].find((free) => !columns.some(({ name }) => same(name, free))) ?? "oid";
+  if (!hasCollatedKey(source, table)) return null;
+  // The table has no rowids. Bytes decide last, so that each reading gives the same numbers.
+  const key = keyOf(source, table).map(quoteName);
+  return `row_number() over (order by ${[...key, ...key.map((name) => `${name} collate binary`)].join(", ")})`;
 }
 
 function matchColumns(
@@ -82,16 +101,16 @@ function matchColumns(
   found: readonly SourceColumn[],
   {
     problems,
-    hasRowid,
+    number,
     carriesTime,
-  }: { readonly problems: string[]; readonly hasRowid: boolean; readonly carriesTime: boolean },
+  }: { readonly problems: string[]; readonly number: string | null; readonly carriesTime: boolean },
 ): MatchedTable {
   const stored = own.filter(({ isGenerated }) => !isGenerated);
   const missing = stored.filter(({ name }) => !found.some((column) => same(column.name, name)));
   const [first] = missing;
-  const fromRowid = hasRowid && missing.length === 1 && first?.pk === 1 ? first : null;
+  const numbered = number !== null && missing.length === 1 && first?.pk === 1 ? first : null;
   for (const { name } of missing) {
-    if (name !== fromRowid?.name)
+    if (name !== numbered?.name)
       problems.push(
         `column ${table}.${name} of the application is not in the file. Add it with a schema entry after the import`,
       );
@@ -106,17 +125,15 @@ function matchColumns(
     .toSorted((one, other) => one.pk - other.pk)
     .map(({ name }) => name);
   const order = key.map((name) => `${quoteName(name)} collate binary`).join(", ");
-  // A column of the file may have one of these names, and then hides the rowid.
-  const rowid = ["rowid", "_rowid_"].find((free) => !found.some(({ name }) => same(name, free))) ?? "oid";
   const asFound = columns.map((name) => {
     if (carriesTime && name === "last_ms") return `${CARRIED_TIME} as last_ms`;
-    return name === fromRowid?.name ? `${rowid} as ${quoteName(name)}` : quoteName(name);
+    return name === numbered?.name ? `${number} as ${quoteName(name)}` : quoteName(name);
   });
   return {
     name: table,
     columns,
     key,
-    sourceSql: `select ${asFound.join(", ")} from main.${quoteName(table)} order by ${fromRowid ? rowid : order}`,
+    sourceSql: `select ${asFound.join(", ")} from main.${quoteName(table)} order by ${numbered ? quoteName(numbered.name) : order}`,
     stateSql: `select ${columns.map(quoteName).join(", ")} from main.${quoteName(table)} order by ${order}`,
   };
 }

@@ -551,8 +551,7 @@ describe("hotspare import --schema", () => {
       problems: { reason: string }[];
       schema: { id: string; sql: string }[];
     };
-    const advice = sql.endsWith("without rowid") ? "need the same COLLATE" : "keeps the collation";
-    expect(problems).toEqual([expect.objectContaining({ reason: expect.stringContaining(advice) })]);
+    expect(problems).toEqual([expect.objectContaining({ reason: expect.stringContaining("keeps the collation") })]);
     makeApp(app, schema);
     expect((await importFile("--dry-run")).code).toBe(0);
     const db = new DatabaseSync(":memory:");

@@ -40,6 +40,21 @@ test.each([
   ["a search with a ranking of its own", RANKED, "", "select rowid from s where s match 'dog' order by rank"],
   ["a search for a key that ignores case", NAMES, "", "select name from users where name = 'ANN'"],
   [
+    "the same search in a table without rowid, through a view",
+    `${NAMES.replace("key);", "key) WITHOUT ROWID;")} insert into users values ('Bob'), ('abe');
+     create view v as select name from users where name in ('ANN', 'bob', 'Abe')`,
+    "",
+    "select name from v order by name",
+  ],
+  [
+    "a foreign key to such a table with two columns in its key",
+    `create table tag (shop int, name text collate nocase, primary key (shop, name)) strict, without rowid;
+     create table item (n integer primary key, shop, tag, foreign key (shop, tag) references tag);
+     insert into tag values (2, 'Red'), (1, 'red'), (1, 'Blue'); insert into item values (1, 2, 'RED')`,
+    "insert into item values (2, 1, 'BLUE'); insert or ignore into tag (shop, name) values (1, null), (1, 'RED')",
+    "select shop, name, (select count(*) from item) as items from tag order by shop, name",
+  ],
+  [
     "a column with the name rowid",
     "create table sales (rowid integer, item text); insert into sales values (1, 'a'), (2, 'b'), (1, 'c')",
     "",
@@ -81,7 +96,6 @@ test.each([
   "create table a (x); create table b (x); create view v as select * from a except select * from b",
   "create table a (x); create table b (x); create view v as select x from a natural join b",
   "create table a (x text not null primary key); create view v as select x from a order by rowid desc limit 1",
-  `${NAMES.replace("key);", "key) without rowid;")} create view v as select count(*) as n from users where name = 'ANN'`,
 ])("the import warns that the view may differ in: %s", async (sql) => {
   const err: unknown = expect.stringContaining("view v: it may give other results");
   expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });

@@ -7,8 +7,6 @@ export interface ChangedTables {
   readonly widened: readonly string[];
   /** Their rowid is no column, so rows get other ones. */
   readonly renumbered: readonly string[];
-  /** The columns of their key lose a collation. */
-  readonly uncollated: readonly { readonly table: string; readonly key: readonly string[] }[];
 }
 
 export const MAY_DIFFER = "it may give other results, because";
@@ -19,7 +17,7 @@ const ROWID = /\b(?:ROWID|_ROWID_|OID)\b/;
 /** Returns why; `null`: none of these changes concerns it. */
 export function changedMeaning(
   { type, sql, table: own }: Definition,
-  { widened, uncollated, renumbered }: ChangedTables,
+  { widened, renumbered }: ChangedTables,
 ): string | null {
   if (type !== "view" && type !== "trigger") return null;
   const wider = ALL_COLUMNS.test(bareSql(sql)) ? widened.filter((table) => mentions(sql, table)) : [];
@@ -28,12 +26,8 @@ export function changedMeaning(
   const shuffled = ROWID.test(bareSql(sql))
     ? renumbered.filter((name) => foldName(name) === foldName(own) || readsFrom(sql, name))
     : [];
-  if (shuffled.length > 0)
-    return `${MAY_DIFFER} the rows of ${shuffled.join(", ")} get other rowids; make the key UNIQUE, and add \`row_id integer primary key\`, which the import fills with the present ones`;
-  const compared = uncollated.find(({ table, key }) => mentions(sql, table) && key.some((name) => mentions(sql, name)));
-  return compared === undefined
-    ? null
-    : `${MAY_DIFFER} the key of ${compared.table} loses its collation; add COLLATE where it compares or sorts that key`;
+  if (shuffled.length === 0) return null;
+  return `${MAY_DIFFER} the rows of ${shuffled.join(", ")} get other rowids; make the key UNIQUE, and add \`row_id integer primary key\`, which the import fills with the present ones`;
 }
 
 /** Whether the schema of the application has followed the advice on rowids in that reason. */

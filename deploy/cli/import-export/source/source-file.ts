@@ -220,3 +220,19 @@ export function hasHiddenRowid({ database }: SourceFile, table: string): boolean
   const keyIndex = database.prepare("select 1 from pragma_index_list(?) where origin = 'pk'").get(table);
   return Number(wr) === 0 && (keyIndex !== undefined || columnsOf(database, table).every(({ pk }) => pk === 0));
 }
+
+/** Returns the columns of the primary key, in its order. */
+export const keyOf = ({ database }: SourceFile, table: string): readonly string[] =>
+  columnsOf(database, table)
+    .filter(({ pk }) => pk > 0)
+    .toSorted((one, other) => one.pk - other.pk)
+    .map(({ name }) => name);
+
+/** Whether the primary key does not compare bytes, as with `collate nocase`. */
+export const hasCollatedKey = ({ database }: SourceFile, table: string): boolean =>
+  database
+    .prepare(
+      `select 1 from pragma_index_list(?) as l, pragma_index_xinfo(l.name) as x
+       where l.origin = 'pk' and x.key = 1 and lower(x.coll) <> 'binary'`,
+    )
+    .get(table) !== undefined;

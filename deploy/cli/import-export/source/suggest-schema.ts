@@ -14,7 +14,7 @@ import { brokenReference } from "./broken-references.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
 import { searchSettings } from "./count-derived.ts";
 import { mendTriggers } from "./mend-triggers.ts";
-import { columnsOf, hasHiddenRowid, type Definition, type SourceFile } from "./source-file.ts";
+import { hasCollatedKey, hasHiddenRowid, keyOf, type Definition, type SourceFile } from "./source-file.ts";
 
 export interface SchemaProblem {
   readonly type: string;
@@ -109,9 +109,6 @@ function tablesWith(
   return {
     widened: [...changed.keys()].filter((name) => getsNumber(source, name)),
     renumbered: source.tables("table").filter((name) => hasHiddenRowid(source, name) && !getsNumber(source, name)),
-    uncollated: [...changed.keys()]
-      .filter((table) => !getsNumber(source, table) && collatedKey(source, table) !== null)
-      .map((table) => ({ table, key: keyOf(source, table) })),
     tables: kept.map(({ type, name, sql }) => (type === "table" ? changed.get(name) : undefined) ?? sql),
   };
 }
@@ -126,8 +123,7 @@ function ownProblems(source: SourceFile, definitions: readonly Definition[]): re
     if (reason === null) return [];
     const suggestion = definition.type === "table" && !isVirtual(definition) ? suggestTable(source, definition) : null;
     const { type, name } = definition;
-    const isCollated = suggestion !== null && collatedKey(source, name) !== null;
-    const advice = isCollated ? (getsNumber(source, name) ? NUMBERED : COMPARE) : "";
+    const advice = suggestion !== null && hasCollatedKey(source, name) ? NUMBERED : "";
     // The store names only the first problem of a table, and the suggestion changes all.
     const steps = suggestion === null ? [] : withFewerClauses(definition.sql).slice(1);
     const reasons = new Set([reason, ...steps.flatMap((sql) => violationOf(source, sql, definition) ?? [])]);
@@ -256,17 +252,10 @@ function suggestTable(source: SourceFile, definition: Definition): string | null
   const key = keyOf(source, definition.name);
   const plain = withFewerClauses(withReferredColumns(source, definition.sql)).at(-1) ?? "";
   const sql = getsNumber(source, definition.name)
-    ? withRowid(key.length === 0 ? plain : withUniqueKey(plain), source)
-    : withStrictKey(plain, key, (column) => missingType(source, definition.name, column)) +
-      indexOfKey(source, definition);
+    ? withRowid(key.length === 0 ? plain : withUniqueKey(plain, key), source)
+    : withStrictKey(plain, key, (column) => missingType(source, definition.name, column));
   return sql !== null && violationOf(source, sql, definition) === null ? sql : null;
 }
-
-const keyOf = ({ database }: SourceFile, table: string): readonly string[] =>
-  columnsOf(database, table)
-    .filter(({ pk }) => pk > 0)
-    .toSorted((one, other) => one.pk - other.pk)
-    .map(({ name }) => name);
 
 /** A literal, or a foreign key with its table and the parenthesis of its columns. */
 const REFERENCES = new RegExp(String.raw`--[^\n]*|'(?:[^']|'')*'|\breferences\b\s*(${NAME})(\s*\()?`, "gi");
@@ -284,65 +273,28 @@ const misdirected = (source: SourceFile, { type, sql }: Definition): string | nu
     ? "it must name the columns that it refers to, because their table gets a new key"
     : null;
 
-/** Whether rows of other tables name rows of this one by its key. SQLite compares them by the collation of that key. */
-const isReferenced = ({ database }: SourceFile, table: string): boolean =>
-  database
-    .prepare(
-      `select 1 from pragma_table_list as t, pragma_foreign_key_list(t.name) as k
-       where t.schema = 'main' and k."table" = ? collate nocase`,
-    )
-    .get(table) !== undefined;
-
-/**
- * Whether rows get a number as their key: they have none, or one that does not compare bytes. The import has no numbers for a
- * table without rowids, so such a table loses the collation, unless foreign keys depend on it.
- */
+/** Whether rows get a number as their key: they have none, or one that does not compare bytes. */
 const getsNumber = (source: SourceFile, table: string): boolean =>
-  columnsOf(source.database, table).every(({ pk }) => pk === 0) ||
-  (collatedKey(source, table) !== null && (hasHiddenRowid(source, table) || isReferenced(source, table)));
+  keyOf(source, table).length === 0 || hasCollatedKey(source, table);
 
-/** Keeps the key as it is, collation included, beside a new one that compares bytes. */
-function withUniqueKey(sql: string): string {
+/** Keeps the key as it is, collation included, beside a new one that compares bytes. That one needs a table with rowids. */
+function withUniqueKey(sql: string, key: readonly string[]): string {
+  const numbered = sql.replace(WITHOUT_ROWID, (_, before = "", after = "") => `)${before}${after}`);
   const open = sql.indexOf("(");
-  const parts = partsOf(sql.slice(open + 1)).map((part) =>
-    /^\s*(?:constraint\s+\S+\s+)?primary\s+key\b/i.test(part)
-      ? part.replace(PRIMARY_KEY, "unique")
-      : part.replace(PRIMARY_KEY, "not null unique"),
-  );
+  const parts = partsOf(numbered.slice(open + 1)).map((part) => {
+    if (/^\s*(?:constraint\s+\S+\s+)?primary\s+key\b/i.test(part)) return part.replace(PRIMARY_KEY, "unique");
+    if (PRIMARY_KEY.test(part)) return part.replace(PRIMARY_KEY, "not null unique");
+    // `without rowid` has kept NULL out of the key.
+    return numbered !== sql && key.some((name) => isColumn(part, name)) ? withNotNull(part) : part;
+  });
   return `${sql.slice(0, open + 1)}${parts.join(",")}`;
 }
+
+const WITHOUT_ROWID = /\)(?:(\s*strict)\s*,)?\s*without\s+rowid(?:\s*,(\s*strict))?\s*$/i;
 
 const PRIMARY_KEY = /\bprimary\s+key\b(?:\s+(?:asc|desc)\b)?/i;
 
 const NUMBERED = ". Its key keeps the collation and stays unique, beside a new key that `select *` then includes";
-
-const COMPARE =
-  ". The added index keeps keys from differing only in what the collation ignores; queries need the same COLLATE to find them";
-
-/** Returns the columns of a primary key with their collations; `null` if all of them compare bytes. */
-function collatedKey({ database }: SourceFile, table: string): string | null {
-  const columns = database
-    .prepare(
-      `select x.name, x.coll from pragma_index_list(?) as l, pragma_index_xinfo(l.name) as x
-       where l.origin = 'pk' and x.key = 1 order by x.seqno`,
-    )
-    .all(table)
-    .map(({ name, coll }) => ({ name: quoteName(String(name)), collation: String(coll).toLowerCase() }));
-  if (columns.every(({ collation }) => collation === "binary")) return null;
-  return columns
-    .map(({ name, collation }) => (collation === "binary" ? name : `${name} collate ${collation}`))
-    .join(", ");
-}
-
-/** A pool compares primary keys byte by byte. A second index keeps 'Ann' and 'ann' one key, as they are in the file. */
-function indexOfKey(source: SourceFile, { name }: Definition): string {
-  const key = collatedKey(source, name);
-  if (key === null) return "";
-  const taken = new Set(source.definitions().map((definition) => definition.name.toLowerCase()));
-  let index = `${name}_key`;
-  while (taken.has(index.toLowerCase())) index += "_2";
-  return `; create unique index ${quoteName(index)} on ${quoteName(name)} (${key})`;
-}
 
 /**
  * Turns the file's rowids into a real key column, which `hotspare import` fills. It counts, so that no new row gets
@@ -386,10 +338,14 @@ function strictColumn(part: string): string {
     /(?<=\S\s+)(?:(?:big|small)?serial|\w*int\w*\s+auto_increment)(?=\s+primary\s+key\b)/i,
     "integer",
   );
-  if (/\bnot\s+null\b/i.test(binary) || /\binteger\s+primary\s+key\b/i.test(binary)) return binary;
+  return /\binteger\s+primary\s+key\b/i.test(binary) ? binary : withNotNull(binary);
+}
+
+function withNotNull(part: string): string {
+  if (/\bnot\s+null\b/i.test(part)) return part;
   const [, name = "", rest = ""] =
     /^(\s*(?:"[^"]*"|`[^`]*`|\[[^\]]*\]|\w+)(?:\s+\w+(?:\s*\([\d\s,]*\))?)??)((?:\s+(?:primary|unique|check|default|references|collate|constraint)\b[\s\S]*|\s*(?:\)[\s\S]*)?))$/i.exec(
-      binary,
+      part,
     ) ?? [];
-  return name === "" ? binary : `${name} not null${rest}`;
+  return name === "" ? part : `${name} not null${rest}`;
 }
