@@ -67,7 +67,11 @@ export function matchTables(source: SourceFile, state: DatabaseSync, without: re
   const tables: MatchedTable[] = [];
   for (const name of wanted) {
     const table = own.find((other) => same(other, name));
-    if (table === undefined)
+    if (isSystemName(name))
+      problems.push(
+        `a pool reserves names that begin with hs_. Rename that table in the file (\`alter table ${name} rename to …\`), or leave it out with --without ${name}`,
+      );
+    else if (table === undefined)
       problems.push(
         `the application has no table ${name}. Leave it out with --without ${name}, or add what --schema prints`,
       );

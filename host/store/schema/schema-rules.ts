@@ -8,7 +8,7 @@ import { RICH_SCHEMA_FORMAT, RECORD_FORMATS } from "../../../shared/formats/jour
 import { derivedTablesOf, workOfTriggers, type TriggerWork } from "./derived-tables.ts";
 import { bareSql, quoteName } from "../sqlite/sql-tokens.ts";
 import { reasonOf } from "../../../shared/errors.ts";
-import { isSystemName } from "../sqlite/system-names.ts";
+import { isSystemName, RESERVED_NAME } from "../sqlite/system-names.ts";
 
 /**
  * Returns why the current schema cannot be accepted, or `null`. Call it inside the transaction that made it. `known`:
@@ -98,9 +98,7 @@ const definitionsOf = (connection: SqliteConnection): readonly Definition[] =>
     .filter(({ name }) => !OWN_NAMES.has(name));
 
 function judgeDefinition(connection: SqliteConnection, definition: Definition): string | null {
-  if (isSystemName(definition.name) || isSystemName(definition.table)) {
-    return "names that begin with hs_ belong to Hotspare; choose another";
-  }
+  if (isSystemName(definition.name) || isSystemName(definition.table)) return RESERVED_NAME;
   if (definition.type === "table") return judgeTable(connection, definition);
   return definition.type === "trigger" ? judgeTrigger(definition) : null;
 }

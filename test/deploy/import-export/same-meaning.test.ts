@@ -101,6 +101,26 @@ test.each([
   expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });
 });
 
+test("a table or view with a name that Hotspare reserves does not vanish", async () => {
+  const [file, app] = [pool.path("source.db"), pool.path("app.mjs")];
+  makeFile(
+    file,
+    `create table product (id integer primary key); create view hs_top as select id from product;
+     create table HS_codes (code text primary key not null); insert into HS_codes values ('0901');
+     create table hs_meta (id integer primary key)`,
+  );
+  const { out } = await pool.run("import", file, "--schema", "--json");
+  const { problems, schema } = JSON.parse(out) as { problems: SchemaProblem[]; schema: SuggestedEntry[] };
+  expect(problems.map(({ name }) => name)).toEqual(["HS_codes", "hs_meta", "hs_top"]);
+  makeApp(app, schema.slice(0, 1));
+
+  const refused = await pool.run("import", file, "--app", app);
+  expect(refused.code).not.toBe(0);
+  expect(refused.err).toContain("alter table HS_codes rename to");
+  const accepted = await pool.run("import", file, "--app", app, "--without", "hs_codes", "--without", "hs_meta");
+  expect(accepted).toMatchObject({ code: 0, err: expect.stringContaining("hs_top") as unknown });
+});
+
 test("the import warns of a key whose collation the application lacks", async () => {
   const [file, app] = [pool.path("source.db"), pool.path("app.mjs")];
   makeFile(file, NAMES);

@@ -48,6 +48,8 @@ export class SourceFile {
   readonly database: DatabaseSync;
   /** What people should know if the file is a plain copy; `null`: such a copy would be complete. */
   readonly caution: string | null;
+  /** Whether it is the state of a host. In another file, a name that Hotspare reserves is one of the user's. */
+  readonly #isState: boolean;
   #definitions: readonly Definition[] | null = null;
   readonly #stamp: string;
 
@@ -59,9 +61,9 @@ export class SourceFile {
     this.#requireFinished();
     this.#stamp = stampOf(file);
     this.database = this.#open(isLogged);
+    this.#isState = this.columns("hs_meta").some(({ name }) => name === "log_time_ms");
     // The state of a host is always in WAL mode, and a rescue reads it where it lies.
-    const names = this.database.prepare("select name from sqlite_schema where type = 'table'").all();
-    const mayBeCopy = isLogged && !names.some(({ name }) => isSystemName(String(name)));
+    const mayBeCopy = isLogged && !this.#isState;
     this.caution = mayBeCopy
       ? `The file is in WAL mode. The original is complete, and so is a copy by .backup. If another copy lacks its newest rows, ${this.#leftBehind()}`
       : null;
@@ -78,7 +80,7 @@ export class SourceFile {
       )
       .all(type)
       .map(({ name }) => String(name))
-      .filter((name) => !isSystemName(name));
+      .filter((name) => !(this.#isState && isSystemName(name)));
   }
 
   columns(table: string): readonly SourceColumn[] {
@@ -98,7 +100,7 @@ export class SourceFile {
       )
       .all()
       .map((row) => ({ ...row }) as unknown as Definition)
-      .filter(({ table }) => !isSystemName(table));
+      .filter(({ table }) => !(this.#isState && isSystemName(table)));
   }
 
   /** @throws {HotspareError} HS_IMPORT_REFUSED if the file has changed since it was opened. */

@@ -9,6 +9,7 @@ import { derivedTablesOf, workOfTriggers } from "../../../../host/store/schema/d
 import { historyTablesOf } from "../../../../host/store/schema/history-tables.ts";
 import { findViolations } from "../../../../host/store/schema/schema-rules.ts";
 import { foldName, quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
+import { isSystemName, RESERVED_NAME } from "../../../../host/store/sqlite/system-names.ts";
 import { COLUMN_NAME, isColumn, partsOf, withFewerClauses } from "./column-text.ts";
 import { brokenReference } from "./broken-references.ts";
 import { changedMeaning, mentions, type ChangedTables } from "./changed-meaning.ts";
@@ -224,6 +225,8 @@ function definitionsOf(source: SourceFile, without: readonly string[]): readonly
 
 /** Checks a definition alone in an empty database; an index, view or trigger together with its table. */
 function violationOf(source: SourceFile, sql: string, { type, name, table }: Definition): string | null {
+  // The store does not judge the names of its own tables.
+  if (isSystemName(name)) return RESERVED_NAME;
   const database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
   try {
     const [base] =
