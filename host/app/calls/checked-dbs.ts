@@ -2,6 +2,7 @@
  * The database as a function of an application gets it. Reports values that a statement lacks: SQLite takes NULL for them,
  * which overwrites what was there. Makes a function fail whose statements fail or wait in a promise.
  */
+import { isGeneratorFunction } from "node:util/types";
 import { isThenable } from "../../store/scoped-db.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { placeOfCall, traceCall, type CallTrace } from "../../../shared/runtime/application-place.ts";
@@ -84,7 +85,9 @@ function usesDb(source: string, at: number): boolean {
 function explainOtherLibrary(error: unknown): void {
   if (!(error instanceof TypeError)) return;
   const [, method] = /^db\.(run|all|get|query|execute|transaction) is not a function$/.exec(error.message) ?? [];
-  if (method === "transaction") error.message += ". Each pool.write is one transaction already";
+  if (/\.iterate\(\.\.\.\)\.\w+ is not a function$/.test(error.message))
+    error.message += ". Call .all() in place of .iterate(), or use a `for` loop";
+  else if (method === "transaction") error.message += ". Each pool.write is one transaction already";
   else if (method !== undefined) error.message += ". Write db.prepare(sql).run(values), or .all or .get for rows";
 }
 
@@ -156,6 +159,7 @@ export class CheckedDbs {
     }
     // The store has a better error for a promise that is returned.
     if (failure !== null && !(value instanceof Promise)) throw failure.error;
+    if (isGeneratorFunction(given)) refuseGenerator();
     const { toJSON } = (value ?? {}) as { readonly toJSON?: unknown };
     if (toJSON === refuseStatement) refuseStatement();
     if (toJSON === refuseIterator) refuseIterator();
@@ -358,6 +362,11 @@ function refuseStatement(): never {
 
 function refuseIterator(): never {
   const reason = "the function returned an iterator, which ends with it. Call .all() in place of .iterate()";
+  throw new HotspareError("HS_WRITE_MISUSE", { reason });
+}
+
+function refuseGenerator(): never {
+  const reason = "the function is a generator, so none of its statements has run. Remove the * after `function`";
   throw new HotspareError("HS_WRITE_MISUSE", { reason });
 }
 

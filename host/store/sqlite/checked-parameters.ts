@@ -131,7 +131,7 @@ const wrongType = (value: unknown, place: number | string): TypeError =>
 /** `place`: its number, or its name. */
 function misplaced(value: unknown, place: number | string): string {
   if (isCommit(value))
-    return `Value ${place} of an SQL statement is the commit. The function of a write gets (db, commit), and no values of yours: use your variable inside it, or commit.lsn`;
+    return `Value ${place} of an SQL statement is the commit. The function of a write or read gets (db, commit), and no values of yours: use your variable inside it, or commit.lsn`;
   const name = classOf(value);
   const what = name === "Object" ? "an object" : name === "undefined" ? name : `of the type ${name}`;
   return `Value ${place} of an SQL statement is ${what}. ${ADVICE[name] ?? ACCEPTED}`;

@@ -933,4 +933,17 @@ export default (async (app, options) => {
   app.post("/no-run", (request) => pool.write(request, (db) => db.prepare(INSERT)));
   app.post("/iterator", (request) => pool.read(request, (db) => db.prepare("select 1").iterate()));
   app.post("/iterator-inside", (request) => pool.write(request, (db) => ({ rows: db.prepare("select 1").iterate() })));
+  app.post("/iterator-mapped", (request) =>
+    pool.read(request, (db) => (db.prepare("select 1").iterate() as unknown as unknown[]).map(String)),
+  );
+  app.post("/generator", (request) =>
+    pool.write(request, function* (db) {
+      yield db.prepare("select 1").get();
+    }),
+  );
+  app.post("/reading-generator", (request) =>
+    pool.read(request, function* (db) {
+      yield* db.prepare("select 1").iterate();
+    }),
+  );
 }) satisfies App;

@@ -647,6 +647,9 @@ it.each([
   ["/no-run", "pool.write", "Call .run(), .get() or .all()"],
   ["/iterator", "pool.read", "Call .all() in place of .iterate()"],
   ["/iterator-inside", "pool.write", "Call .all() in place of .iterate()"],
+  ["/iterator-mapped", "pool.read", "Call .all() in place of .iterate()"],
+  ["/generator", "pool.write", "Remove the * after `function`"],
+  ["/reading-generator", "pool.read", "Remove the * after `function`"],
 ])(
   "a function that leaves statements undone fails as a whole, and the log names the line: %s",
   async (path, at, why) => {
