@@ -160,9 +160,10 @@ function judgeKey(connection: SqliteConnection, name: string, sql: string): stri
 function judgeKeyColumn({ name, type, notNull }: Column, strict: boolean, isAlone: boolean): string | null {
   if (!notNull && /serial|auto_increment|identity/i.test(type))
     return `SQLite does not number a key of the type ${type}; write \`${name} integer primary key\`, which it numbers`;
-  const numbered =
-    /int/i.test(type) && isAlone ? `, or write \`${name} integer primary key\`, which SQLite numbers` : "";
   const kind = type.toUpperCase();
+  // Only DESC keeps SQLite from numbering a key of that type.
+  const key = `\`${name} integer primary key\`${kind === "INTEGER" ? " without DESC" : ""}`;
+  const numbered = /int/i.test(type) && isAlone ? `, or write ${key}, which SQLite numbers` : "";
   const mixed = strict ? kind === "ANY" : affinityIsBlob(kind);
   const retype = "declare its type as integer, text or real (or blob in a strict table)";
   if (!notNull)

@@ -183,7 +183,7 @@ describe("the schema refuses", () => {
     ["a serial key", "create table t (id serial primary key)", /write `id integer primary key`/],
     ["a key with auto_increment", "create table t (no int auto_increment primary key)", /`no integer primary key`/],
     ["a nullable key by int", "create table t (id int primary key)", /not null, or write `id integer primary key`/],
-    ["a nullable key by descending integer", "create table t (id integer primary key desc)", /not null/],
+    ["a nullable key by descending integer", "create table t (id integer primary key desc)", /not null.*without DESC/],
     [
       "one nullable column of a key",
       "create table t (a text not null, b text, primary key (a, b))",
