@@ -25,11 +25,11 @@ import {
   afterLateness,
   afterMistake,
   afterRoundTrip,
+  duringLongWork,
   isEntering,
   longestStretch,
   NO_PATIENCE,
   stretchOf,
-  whileEntering,
   whileOpening,
   type Patience,
 } from "./patience.ts";
@@ -227,7 +227,7 @@ function takeReport(
   const added = body.opening !== undefined && body.pools.some(({ serving }) => serving) ? body.opening.length : 0;
   const wasLate = !isAnother && health.control.lastFailure === "timeout";
   const learned = wasLate ? afterLateness(health.patience, body, nowMs) : health.patience;
-  const patience = whileEntering(whileOpening(learned, added, nowMs), body, nowMs);
+  const patience = duringLongWork(whileOpening(learned, added, nowMs), body, nowMs);
   return {
     ...health,
     control,

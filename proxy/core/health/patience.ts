@@ -65,9 +65,18 @@ export const isEntering = ({ pools }: HostReport): boolean =>
 const runsLongEntry = ({ pools }: HostReport): boolean =>
   pools.some(({ work }) => work?.what.startsWith(RUNS_ENTRY) === true && work.forMs >= LONG_ENTRIES_MS);
 
-/** After a long entry the host stays busy: it makes a checkpoint, and answers the requests that have waited. */
-export const whileEntering = (before: Patience, report: HostReport, nowMs: number): Patience =>
-  runsLongEntry(report)
+/** A shorter start costs less than the longer wait for a host that has really failed. */
+const LONG_START_MS = 4000;
+
+const startsSlowProgram = ({ pools }: HostReport): boolean =>
+  pools.some(({ serving, program }) => serving && program?.state === "starts" && (program.forMs ?? 0) >= LONG_START_MS);
+
+/**
+ * A successor would begin such work anew. Afterwards the host stays busy: it answers the requests that have waited, and makes a
+ * checkpoint after an entry.
+ */
+export const duringLongWork = (before: Patience, report: HostReport, nowMs: number): Patience =>
+  runsLongEntry(report) || startsSlowProgram(report)
     ? { mistakes: Math.max(before.mistakes, FREE_MISTAKES + OPENING_DOUBLINGS), neededMs: nowMs }
     : before;
 

@@ -284,6 +284,22 @@ it.each([
 });
 
 it.each([
+  { serving: true, forMs: 17_000, silentMs: 2000, verdict: "suspect: timeout" },
+  { serving: true, forMs: 17_000, silentMs: 6000, verdict: "down: missed" },
+  { serving: true, forMs: 1000, silentMs: 2000, verdict: "down: missed" },
+  { serving: false, forMs: 17_000, silentMs: 2000, verdict: "down: missed" },
+])(
+  "a host whose program has started for $forMs ms (serving: $serving), and which is silent for $silentMs ms, is $verdict",
+  ({ serving, forMs, silentMs, verdict }) => {
+    const world = new World().atWork();
+    const { pools, ...rest } = serving ? primary(B, 2) : report(B);
+    world.after(1).heard(B, { ...rest, pools: [{ ...pools[0]!, program: { state: "starts", forMs } }] });
+    for (let passedMs = 0; passedMs < silentMs; passedMs += 250) world.after(250).failed(B, "timeout");
+    expect(world.verdict(B)).toBe(verdict);
+  },
+);
+
+it.each([
   [16, "down: missed"],
   [99, "suspect: timeout"],
 ])("a host with %i pools that was wrongly down once, and is silent for 2 s again, is %s", (length, verdict) => {
