@@ -20,6 +20,7 @@ import { lostPools } from "./lost-pools.ts";
 import { readMachine } from "./own-processes.ts";
 import { readDisks } from "./read-disks.ts";
 import { statusText } from "./status-text.ts";
+import { startObstacles } from "../../../shared/live-config/start-obstacles.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { LATE } from "../../../shared/wire/transport/send-failure.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
@@ -55,6 +56,8 @@ async function run(config: Config, { watch, json }: StatusOptions, context: Comm
   const onUnusable = (error: unknown): void => void unusable.push(error);
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context, { onUnusable });
   if (watch) for (const error of unusable) context.warn(reasonOf(error));
+  // Remarks on a changed file invite a restart.
+  for (const { message } of startObstacles(config)) context.warn(`a node cannot start with this file: ${message}`);
   const own = await nodesOnThisMachine(config, thisMachine(context.clock));
   const snapshot = (): Promise<ClusterSnapshot | null> => snapshotIfSigned(config, context);
   let unconfigured: readonly UnconfiguredPool[] | null = null;

@@ -126,6 +126,17 @@ describe("status", () => {
     expect(out).not.toContain("\u001B");
   });
 
+  test("warns of a setting with which a node could not start again", async () => {
+    const file = configOf([await proxy()], [1, 2]);
+    writeFileSync(
+      file,
+      readFileSync(file, "utf8").replace('admin: "127.0.0.1', 'gossip: "127.0.0.1:3", admin: "0.0.0.0'),
+    );
+    const { code, err } = await status(file);
+    expect(code).toBe(0);
+    expect(err).toMatch(/a node cannot start with this file: .*proxies\[\]\.admin: found 0\.0\.0\.0/);
+  });
+
   test("shows how long the schema entries take that a standby has tried", async () => {
     const standbys = [{ host: "host-2", slot: 69, lagMs: 4, entriesMs: 40_000 }];
     const { out } = await status(configOf([await proxy({ standbys })], [1, 2]));
