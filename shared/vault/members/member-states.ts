@@ -236,7 +236,9 @@ function mendOf({ silent, fresh, damaged, replaced, room, isLost }: Troubled, he
     if (silent.every(({ problem }) => distrustIn(problem) !== null)) return start;
     const units = silent.map(({ id }) => `hotspare-member@${id}`).join(", or ");
     const log = `${start}; ${silent.length === 1 ? "its log says" : "their logs say"} what is wrong, such as a full or read-only disk. Under systemd use systemctl restart ${units}`;
-    const cure = silent.some(isLate) ? `${log}. A restart does not help while a disk hangs (dmesg)` : log;
+    const cure = silent.some(isLate)
+      ? `${log}. A restart does not help while a disk hangs (dmesg), or the network drops large packets (MTU)`
+      : log;
     return isLost ? cure : `${cure}. ${lost}`;
   }
   // A member whose disk is not mounted begins anew in the folder below the mount.

@@ -234,7 +234,10 @@ describe("the doctor, about the members of the vault", () => {
     ],
     ["certificate has expired", /^renew the certificate that host-b or this machine shows \(certificate has expired\)/],
     ["no connection to 10.0.0.2:7300 within 3000 ms", /^check that the machine of host-b runs, and that no firewall/],
-    ["no welcome within 3000 ms", /^continue or restart hotspare member --id host-b.*while a disk hangs/],
+    [
+      "no welcome within 3000 ms",
+      /^continue or restart hotspare member --id host-b.*while a disk hangs.*large packets/,
+    ],
   ])("does not say to start a member that runs: %s", (problem, mend) => {
     const silent = member("host-b", "silent", { problem });
     expect(memberFindings(facts({ members: [member("host-a"), silent, member("proxy-3")] }))[0]?.mend).toMatch(mend);
