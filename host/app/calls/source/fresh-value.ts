@@ -22,19 +22,47 @@ export function freshValueAt(place: string): string | null {
   const written = call.slice(call.indexOf(","));
   // The name of the write stands before its function, and the handler makes it each time.
   const [inside = ""] = /(?:=>|\bfunction\b)[^]*/.exec(written) ?? [];
-  for (const [, name = "", made = ""] of startOfFunction(place).matchAll(DECLARED)) {
+  const start = before.slice(before.lastIndexOf("\n"));
+  const declared = [...startOfFunction(place).matchAll(DECLARED)];
+  for (const [, name = "", made = ""] of declared) {
     const used = new RegExp(String.raw`(?:(?<![\w.])|(?<=\.\.\.))${name}\b(?!\s*(?::|=[^=]))`);
     if (!used.test(rest) && !new RegExp(String.raw`\$\{${name}\b`).test(source)) continue;
-    if (isBoundAnew(name, before.slice(before.lastIndexOf("\n")), rest)) continue;
+    if (isBoundAnew(name, start, rest)) continue;
     const cure = `Return \`${name}\` from the function of the write, and answer from \`value\``;
-    if (isSetIn(inside, name))
-      return `the function of the write sets \`${name}\`, and a takeover may run the handler again without that function. ${cure}`;
+    if (isSetIn(inside, name)) return `${setsText(name)}. ${cure}`;
     if (RANDOM.test(made) && !made.includes("=>") && used.test(written))
       return `\`${name}\` is random, and a takeover may run the handler again, but not its write. ${cure}`;
     if (TIME.test(made) && !made.includes("=>") && used.test(written) && isInResponse(used, source))
       return `\`${name}\` comes from the time, and a takeover may run the handler again, but not its write. ${cure}`;
   }
-  return null;
+  const own = declared.map(([, name = ""]) => name).filter((name) => !isBoundAnew(name, start, rest));
+  const field = usedField(inside, withSubstitutions(source), own, /^write\(\s*(\w+)/.exec(call)?.[1]);
+  return field === undefined ? null : `${setsText(field)}. Return it from that function, and answer from \`value\``;
+}
+
+const setsText = (name: string): string =>
+  `the function of the write sets \`${name}\`, and a takeover may run the handler again without that function`;
+
+const SET_FIELD =
+  /(?<![\w.])(\w+(?:\.\w+)+)(?:\s*(?:[-+]|\|\||\?\?)?=(?![=>])|\+\+|\.push\()|(?<![\w.])([\w.]+)\[[^\]]*\]\s*=(?![=>])|\bObject\.assign\(([\w.]+)/g;
+
+/**
+ * Returns a field that the function of a write sets in an object of the handler, and that the code behind it uses, by itself
+ * or with its object. The request as a whole does not count: each call of the pool takes it.
+ */
+function usedField(inside: string, rest: string, own: readonly string[], request?: string): string | undefined {
+  const uses = (path: string, end: string): boolean =>
+    new RegExp(String.raw`(?:(?<![\w.])|(?<=\.\.\.))${RegExp.escape(path)}\b${end}`).test(rest);
+  const fields = [...inside.matchAll(SET_FIELD)].map(
+    ([, field, indexed, assigned]) => field ?? indexed ?? assigned ?? "",
+  );
+  return fields.find((field) => {
+    const [root = "", ...parts] = field.split(".");
+    if ((root !== request && !own.includes(root)) || isBoundAnew(root, "", inside)) return false;
+    const objects = parts.map((_, at) => [root, ...parts.slice(0, at)].join(".")).filter((path) => path !== request);
+    const asWhole = String.raw`(?!\s*(?::|\??\.))`;
+    return (field !== request && uses(field, String.raw`(?!\s*:)`)) || objects.some((path) => uses(path, asWhole));
+  });
 }
 
 const isInResponse = (used: RegExp, source: string): boolean =>
