@@ -12,6 +12,7 @@ import { TextColumns } from "../../store/sqlite/text-columns.ts";
 import type { Db, Row, Statement, Values } from "../../store/sqlite/db.ts";
 import { findingDroppedJobs, isChangeList } from "./dropped-jobs.ts";
 import { InnerPromises } from "./inner-promises.ts";
+import { findLostPart } from "./responses/lost-parts.ts";
 import type { SlipLog } from "./slip-log.ts";
 import { dropsStatement } from "./source/source-text.ts";
 import { noteError } from "./unhandled-failures.ts";
@@ -164,8 +165,9 @@ export class CheckedDbs {
     if (toJSON === refuseStatement) refuseStatement();
     if (toJSON === refuseIterator) refuseIterator();
     if (use.trace && typeof value === "function") this.#slips.uncalled(placeOfCall(use.trace, null), use.request);
-    if (use.trace && use.isWrite && (value instanceof Map || value instanceof Set))
-      this.#slips.emptied(value, placeOfCall(use.trace, null), use.request);
+    const lost = use.trace && use.isWrite ? findLostPart(value)?.value : undefined;
+    if (use.trace && (lost instanceof Map || lost instanceof Set))
+      this.#slips.emptied(lost, placeOfCall(use.trace, null), use.request);
     if (use.trace && use.isWrite && value instanceof Error)
       this.#slips.returnedError(placeOfCall(use.trace, null), use.request);
     // The store undoes a write that returns a reply.

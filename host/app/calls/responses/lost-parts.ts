@@ -45,7 +45,7 @@ export function watchLostParts(
 }
 
 /** Runs no getter of the application. */
-function findLostPart(response: unknown): LostPart | null {
+export function findLostPart(response: unknown): LostPart | null {
   const parts = [{ path: "", value: response }];
   for (const { path, value } of parts) {
     if (!isObject(value) || "toJSON" in value) continue;

@@ -15,6 +15,7 @@ const optionless: App = async (app, { pool }) => {
 export const carelessResults: App = async (app, { pool }) => {
   app.post("/written-error", (request) => pool.write(request, () => new Error("no stock")));
   app.post("/written-map", (request) => pool.write(request, () => new Map([[1, 2]])));
+  app.post("/written-inner-set", (request) => pool.write(request, () => ({ id: 1, tags: new Set(["new"]) })));
   app.post("/helper-rows", async (request) => {
     const all = async (): Promise<unknown[]> => await pool.read(request, (db) => db.prepare(BY_NAME).all("x"));
     const rows = all() as unknown as unknown[];

@@ -45,6 +45,7 @@ it.each([
   ["/select-by-exec", "db.exec returns no rows", "pool.read"],
   ["/select-by-run", "run() returns no rows", "pool.write"],
   ["/written-map", "JSON shows a Map as {}", "pool.write"],
+  ["/written-inner-set", "JSON shows a Set as {}", "pool.write"],
   ["/written-error", "Write `throw`", "pool.write"],
   ["/random-id", "`id` is random, and a takeover may run the handler again", "pool.write"],
   ["/read-in-write", "Read from the `db` of that write", "pool.read"],
