@@ -26,6 +26,9 @@ import type { Db, Statement, Ran, Parameter, Row } from "./sqlite/db.ts";
 
 export type DbAccess = "read" | "write";
 
+const USED_LATE =
+  "db was used after the function had returned, or a statement that it had prepared. Call db.prepare in each function; the pool caches statements";
+
 export class ScopedDb {
   readonly #connection: SqliteConnection;
   readonly #use: DbAccess;
@@ -164,10 +167,7 @@ export class ScopedDb {
   }
 
   #perform<T>(sql: string, action: () => T): T {
-    if (!this.#valid)
-      throw withLongStacks(
-        () => new HotspareError("HS_WRITE_MISUSE", { reason: "db was used after the function had returned" }),
-      );
+    if (!this.#valid) throw withLongStacks(() => new HotspareError("HS_WRITE_MISUSE", { reason: USED_LATE }));
     if (this.#use === "write" && !this.#connection.database.isTransaction) throw transactionEndedError();
     this.#connection.authorizer.refusal = null;
     try {
