@@ -112,13 +112,16 @@ function readKey(name: string, key: unknown): string | null {
 }
 
 const warned = new Set<string>();
-const MAX_WARNED = 100;
+let lookups = 0;
+/** A place takes some time to find, and clients may send such keys for ever. */
+const MAX_LOOKUPS = 1000;
 
 /** No error, because the text may come from a user. This code has no log, so it writes to the output of the process. */
 function warnOfKey(name: string, key: string): void {
-  if (warned.has(name) || warned.size >= MAX_WARNED) return;
-  warned.add(name);
+  if ((lookups += 1) > MAX_LOOKUPS) return;
   const place = withLongStacks(() => nearestPlace(new Error("key")));
+  if (warned.has(place ?? name)) return;
+  warned.add(place ?? name);
   process.emitWarning(
     `the key ${JSON.stringify(key)} of job ${name} lacks a value${place === null ? "" : ` at ${place}`}, and a second job with it is not added`,
   );

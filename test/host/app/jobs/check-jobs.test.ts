@@ -58,11 +58,13 @@ test.each<readonly [string, unknown, object, string]>([
   expect(() => newJob(name, data, options as JobOptions)).toThrow(reason);
 });
 
-test("a key that lacks a value is accepted with one warning", () => {
+test("a key that lacks a value is accepted with one warning for each place", () => {
   const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
   for (const key of ["mail-7", "mail-undefined", "mail-undefined"]) newJob("mail", null, { key });
+  newJob("mail", null, { key: "[object Object]" });
   expect(warn.mock.calls).toEqual([
     [expect.stringMatching(/"mail-undefined" of job mail lacks a value at .*check-jobs.test.ts:\d/)],
+    [expect.stringContaining('"[object Object]" of job mail')],
   ]);
   warn.mockRestore();
 });
