@@ -138,6 +138,9 @@ const PEER_HEALTH = { unknown: "unknown", alive: "up", suspect: "suspect", dead:
 const agrees = ({ pools }: ObservationContent, own: ReadonlyMap<PoolId, PoolView>): boolean =>
   pools.every(({ pool, epoch, primary, opinion }) => {
     const view = own.get(pool as PoolId);
+    // A proxy that starts while nobody serves knows no epoch, for as long as a schema entry runs.
+    if (view !== undefined && Math.min(view.epoch, epoch) === 0 && view.opinion !== "well" && opinion !== "well")
+      return true;
     return view?.epoch === epoch && (view.claim?.host ?? null) === primary && view.opinion === opinion;
   });
 

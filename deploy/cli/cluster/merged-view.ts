@@ -97,8 +97,11 @@ export function differenceText(seen: Seen, shown: View): string | null {
     if (other === undefined || other.health === health) return [];
     return [`${id} is ${health}${reason === null ? "" : ` (${reason})`}`];
   });
+  // A proxy that starts while nobody serves knows no epoch.
   const differing = seen.pools.filter(({ id, primary, epoch }) =>
-    shown.pools.some((other) => other.id === id && (other.primary !== primary || other.epoch !== epoch)),
+    shown.pools.some(
+      (other) => other.id === id && (other.primary !== primary || (primary !== null && other.epoch !== epoch)),
+    ),
   );
   const pools = [...Map.groupBy(differing, ({ primary }) => primary)].flatMap(([primary, alike]) => {
     const serves = `${primary ?? "no host"} serves`;

@@ -11,3 +11,8 @@ test("many pools that a proxy sees at the same other host take one remark", () =
     "it sees otherwise: no host serves p0, p1 and 96 others, host-a serves p98 in epoch 1, host-a serves p99 in epoch 1",
   );
 });
+
+test("a proxy that has started while nobody serves sees the same as the others", () => {
+  const shown = { hosts: [], pools: [{ id: "main", epoch: 4, primary: null }] } as unknown as View;
+  expect(differenceText({ hosts: [], pools: [{ id: "main", epoch: 0, primary: null }] }, shown)).toBeNull();
+});

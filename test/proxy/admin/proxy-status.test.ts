@@ -3,6 +3,7 @@ import { Registry } from "prom-client";
 import type { Rules } from "../../../proxy/core/step.ts";
 import { proxyMetrics } from "../../../proxy/admin/proxy-metrics.ts";
 import type { ProxyStatus } from "../../../proxy/status/proxy-status.ts";
+import type { PoolObservation } from "../../../shared/wire/messages.ts";
 import type { ProgramReport } from "../../../shared/wire/program-report.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import { gossipRules } from "../../../proxy/core/gossip/gossip-state.ts";
@@ -276,4 +277,17 @@ test("the metrics count no failover when the same primary goes on after a pause,
   const first = { ...served, pool: parsePoolId("new"), phases: { ...phases, cause: "no primary yet" } };
   for (const epoch of [1, 2]) metrics.count({ ...first, epoch });
   expect(await register.metrics()).not.toContain('pool="new"');
+});
+
+test.each([
+  ["nobody serves", report(A, { fence: fence(A, 2), role: "taking-over" }), true],
+  ["a host serves", primary(A, 2), false],
+])("a proxy that knows no epoch disagrees only if it misses a primary: %s", (_, heard, agrees) => {
+  const rules = { ...RULES, self: SELF, proxies: ORIGINS, gossip: gossipRules({ ...TUNING, proxies: ORIGINS }) };
+  const world = new World(rules).atWork();
+  world.after(1).heard(A, heard);
+  const pools = [{ pool: "main", epoch: 0, primary: null, fence: null, opinion: "waiting" } as PoolObservation];
+  const observations = [account(PEER, 1, 1, { beat: 1, content: content({ pools }) })];
+  world.tell({ type: "gossipHeard", from: PEER, observations, digest: [] });
+  expect(statusOf(world, rules)(world.nowMs).proxies[1]?.agrees).toBe(agrees);
 });
