@@ -1,11 +1,8 @@
 /** What a proxy can tell people about the others, and about an address that has moved. Pure. */
 import type { NodeId } from "../../../shared/ids.ts";
 import type { AddressEvent } from "./address-events.ts";
-import { UNHEARD_MS, UNROUTED_MS, type HolderRules, type HolderState } from "./holder-state.ts";
+import { AFTER_PAUSE_MS, UNHEARD_MS, UNROUTED_MS, type HolderRules, type HolderState } from "./holder-state.ts";
 import { membersOf } from "./step-holders.ts";
-
-/** So long after its own pause a proxy has learnt of each move that the pause has caused. */
-const AFTER_PAUSE_MS = 2000;
 
 /** Returns the other proxies that this one hears, and whose machines cannot have the address. */
 export const unableFor = (state: HolderState, address: string, nowMs: number, rules: HolderRules): NodeId[] =>

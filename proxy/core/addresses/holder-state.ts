@@ -301,12 +301,16 @@ export const slackMsOf = ({ pools = 0, timeoutMs = USUAL_TIMEOUT_MS }: HolderRul
     SLACK_MS_PER_POOL * Math.max(0, pools - FEW_POOLS) + Math.max(0, timeoutMs - USUAL_TIMEOUT_MS),
   );
 
+/** So long after its own pause a proxy has learnt of each move that the pause has caused. */
+export const AFTER_PAUSE_MS = 2000;
+
 /** Time for which this proxy did not run says nothing of the others. */
 export function withoutOwnPause(state: HolderState, nowMs: number): HolderState {
   const pausedMs = nowMs - state.seenMs - BEAT_MS;
   if (pausedMs < BEAT_MS) return { ...state, seenMs: nowMs };
   const peers = [...state.peers].map(([id, peer]) => [id, { ...peer, heardMs: peer.heardMs + pausedMs }] as const);
-  const pause = pausedMs < SILENT_MS ? state.pause : { forMs: pausedMs, endMs: nowMs };
+  const earlierMs = state.pause !== null && state.seenMs - state.pause.endMs < AFTER_PAUSE_MS ? state.pause.forMs : 0;
+  const pause = pausedMs < SILENT_MS ? state.pause : { forMs: Math.max(earlierMs, pausedMs), endMs: nowMs };
   const awake = { ...state, seenMs: nowMs, pause, peers: new Map(peers) };
   const claims = new Map([...state.claims].filter(([address]) => state.announced.has(address)));
   if (pausedMs <= MAX_SLACK_MS + MAX_SILENT_MS || claims.size === state.claims.size) return awake;

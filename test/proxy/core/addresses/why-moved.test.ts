@@ -45,6 +45,7 @@ test("a proxy that has lost its address in a pause names that pause, but not for
   expect(whyMoved(woken, lost, 8300, RULES)).toBe(
     "proxy-1 did not run for 8.0 s, through load or a pause of its machine",
   );
+  expect(whyMoved(stepHolders(woken, { type: "tick" }, 8350, RULES), lost, 8400, RULES)).toContain("for 8.0 s");
   expect(whyMoved(woken, MOVE, 8050, RULES)).not.toContain("did not run");
   expect(whyMoved(woken, lost, 20_000, RULES)).toContain("missed the beats");
 });
