@@ -2,6 +2,7 @@
  * Asks the hosts themselves whether their code could take the pools over. Proxies learn that later, and not whether a host
  * still tries a new schema on a copy of its state.
  */
+import { NO_DATA_YET } from "../../../../host/program/data/first-data.ts";
 import type { Clock } from "../../../../shared/clock.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import type { NodeSockets } from "../../../../shared/net/sockets.ts";
@@ -108,5 +109,9 @@ function successorsOf(primary: PoolHealth, reports: readonly PoolHealth[], isCom
   // A pool may have only one host. Or the others have just been started anew, and do not answer yet.
   if (others.length === 0) return isComplete ? "ready" : "later";
   if (others.some(isReady)) return "ready";
-  return others.every(({ role, unfit }) => role === "standby" && unfit !== null) ? "never" : "later";
+  const lacksFirstData = ({ unfit, slot }: PoolHealth): boolean =>
+    slot < primary.slot && unfit?.includes(NO_DATA_YET) === true;
+  return others.every((one) => one.role === "standby" && one.unfit !== null && !lacksFirstData(one))
+    ? "never"
+    : "later";
 }

@@ -1,9 +1,11 @@
 import { expect, test } from "vitest";
 import { namesAllPools, successorsIn, type Successors } from "../../../../deploy/cli/run/watch/find-successors.ts";
+import { NO_DATA_YET } from "../../../../host/program/data/first-data.ts";
 
 const primary = { pool: "main", role: "primary", serving: true, slot: 7, lagMs: 0, unfit: null, isCurrent: true };
 const standby = { ...primary, role: "standby", serving: false };
 const wrong = { ...standby, unfit: "Cannot apply the schema entry t" };
+const withoutData = { ...standby, unfit: `${NO_DATA_YET}, and it has none` };
 
 const cases: [string, readonly (typeof standby | typeof wrong)[], Successors][] = [
   ["one of them can serve", [primary, wrong, standby], "ready"],
@@ -21,6 +23,8 @@ const cases: [string, readonly (typeof standby | typeof wrong)[], Successors][] 
     [primary, { ...standby, isCurrent: false }],
     "later",
   ],
+  ["it has not read the first data of a server yet", [primary, { ...withoutData, slot: 6 }], "later"],
+  ["it has read all, and the pool has no data", [primary, withoutData], "never"],
   ["one is still restoring", [primary, wrong, { ...wrong, role: "restoring" }], "later"],
 ];
 
