@@ -101,6 +101,12 @@ test.each([
   expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });
 });
 
+test("a default with a function of the former program is named, and no trigger gets the blame", async () => {
+  const sql = `create table doc (id integer primary key, code default (uuid4())); create table log (id integer primary key);
+    create trigger audit after insert on doc begin insert into log (id) values (new.id); end`;
+  expect((await importAsSuggested(sql)).open).toEqual(["doc"]);
+});
+
 test("a table or view with a name that Hotspare reserves does not vanish", async () => {
   const [file, app] = [pool.path("source.db"), pool.path("app.mjs")];
   makeFile(

@@ -75,7 +75,8 @@ function compile(database: DatabaseSync, trigger: string, table: string): void {
   const into = quoteName(table);
   const columns = columnsOf(database, table).filter(({ isGenerated }) => !isGenerated);
   const statements: Readonly<Record<string, string>> = {
-    INSERT: `insert into ${into} default values`,
+    // A default may fail by itself, and the trigger would get the blame.
+    INSERT: `insert into ${into} (${columns.map(({ name }) => quoteName(name)).join(", ")}) values (${columns.map(() => 1).join(", ")})`,
     DELETE: `delete from ${into}`,
     UPDATE: `update ${into} set ${columns.map(({ name }) => `${quoteName(name)} = 1`).join(", ")}`,
   };

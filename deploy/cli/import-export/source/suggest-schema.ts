@@ -46,18 +46,17 @@ export function findProblems(source: SourceFile, without: readonly string[] = []
     return reason === null ? [] : [{ type, name, reason, suggestion: null }];
   });
   const kept = triggers.filter(({ name }) => !refused.has(`trigger ${name}`));
-  const references = referenceFlaws(source, definitions, tables.tables);
   return [
     ...problems,
     ...mended,
     ...doubts,
-    ...references,
+    ...tableFlaws(source, definitions, tables.tables),
     ...indexFlaws([...tables.tables, ...kept.map(({ sql }) => sql)]),
   ];
 }
 
 /** `tables`: as they will be. A suggestion may give a table the key that a reference lacks. */
-function referenceFlaws(
+function tableFlaws(
   source: SourceFile,
   definitions: readonly Definition[],
   tables: readonly string[],
@@ -65,10 +64,24 @@ function referenceFlaws(
   using database = new DatabaseSync(":memory:", { enableForeignKeyConstraints: false });
   for (const sql of tables) tryToCreate(database, sql);
   return definitions.flatMap(({ type, name }) => {
-    const reason =
-      type === "table" && brokenReference(database, name) !== null ? brokenReference(source.database, name) : null;
-    return reason === null ? [] : [{ type, name, reason, suggestion: null }];
+    if (type !== "table") return [];
+    const reference = brokenReference(database, name) === null ? null : brokenReference(source.database, name);
+    const reasons = [reference, brokenDefault(database, name)].filter((reason) => reason !== null);
+    return reasons.map((reason) => ({ type, name, reason, suggestion: null }));
   });
+}
+
+/** SQLite looks for the functions of a default only when an insert needs it. The former program may have defined them. */
+function brokenDefault(database: DatabaseSync, table: string): string | null {
+  try {
+    database.prepare(`insert into ${quoteName(table)} default values`);
+    return null;
+  } catch (error) {
+    const [, name] = /^unknown function: (.+)$/.exec(reasonOf(error)) ?? [];
+    return name === undefined
+      ? null
+      : `a pool has no function ${name} for its default; give that column a value in each insert`;
+  }
 }
 
 /** The triggers that write a full-text table or R-Tree have rules that none of them breaks alone. */
