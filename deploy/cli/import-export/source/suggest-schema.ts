@@ -193,7 +193,7 @@ export function suggestSchema(source: SourceFile, without: readonly string[] = [
 const isLeftOut = (definition: Definition, problem: SchemaProblem | undefined): boolean =>
   problem !== undefined && (isVirtual(definition) || problem.reason.startsWith(ORPHANED));
 
-const ORPHANED = "it needs what is left out: ";
+const ORPHANED = "it needs a table that is left out or does not exist: ";
 
 /** Views and triggers that name a table which the schema leaves out. Each write that fires such a trigger would fail. */
 function findOrphans(definitions: readonly Definition[], problems: readonly SchemaProblem[]): readonly SchemaProblem[] {
