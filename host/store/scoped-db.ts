@@ -27,7 +27,7 @@ import type { Db, Statement, Ran, Parameter, Row } from "./sqlite/db.ts";
 export type DbAccess = "read" | "write";
 
 const USED_LATE =
-  "db was used after the function had returned, or a statement that it had prepared. Call db.prepare in each function; the pool caches statements";
+  "db or one of its statements was used after the function had returned. Call db.prepare in each function; the pool caches statements";
 
 export class ScopedDb {
   readonly #connection: SqliteConnection;
