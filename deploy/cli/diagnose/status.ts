@@ -56,7 +56,7 @@ async function run(config: Config, { watch, json }: StatusOptions, context: Comm
   const onUnusable = (error: unknown): void => void unusable.push(error);
   const { sockets } = await openCommandNetworks(config, ["admin", "control"], context, { onUnusable });
   if (watch) for (const error of unusable) context.warn(reasonOf(error));
-  // Remarks on a changed file invite a restart.
+  // An operator who reads that a node has another configuration restarts it, and it would stay down.
   for (const { message } of startObstacles(config)) context.warn(`a node cannot start with this file: ${message}`);
   const own = await nodesOnThisMachine(config, thisMachine(context.clock));
   const snapshot = (): Promise<ClusterSnapshot | null> => snapshotIfSigned(config, context);

@@ -207,7 +207,7 @@ export interface HolderState {
   readonly peers: ReadonlyMap<NodeId, HolderPeer>;
   /** The last step: this proxy ran then. */
   readonly seenMs: number;
-  /** The last time in which it did not run, and which the others may have taken for its end. No decision uses it. */
+  /** The longest of its latest pauses. It only explains a move; no decision uses it. */
   readonly pause: { readonly forMs: number; readonly endMs: number } | null;
   /** All holders as text, and since when that is so. */
   readonly layout: string;
@@ -301,7 +301,7 @@ export const slackMsOf = ({ pools = 0, timeoutMs = USUAL_TIMEOUT_MS }: HolderRul
     SLACK_MS_PER_POOL * Math.max(0, pools - FEW_POOLS) + Math.max(0, timeoutMs - USUAL_TIMEOUT_MS),
   );
 
-/** So long after its own pause a proxy has learnt of each move that the pause has caused. */
+/** A proxy names its own pause as the cause of a move that it sees within this time after it. */
 export const AFTER_PAUSE_MS = 2000;
 
 /** Time for which this proxy did not run says nothing of the others. */
