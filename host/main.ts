@@ -3,14 +3,13 @@
  * second signal ends it at once.
  */
 import type { Config } from "../shared/config/settings/config.ts";
-import { reasonOf } from "../shared/errors.ts";
 import type { NodeId } from "../shared/ids.ts";
 import { guardPrints } from "../shared/runtime/output/guard-prints.ts";
 import { killSelf } from "../shared/runtime/kill-self.ts";
 import { processLog } from "../shared/runtime/process-log.ts";
 import { onReloadSignal } from "../shared/runtime/reload-signal.ts";
 import { nextStopSignal } from "../shared/runtime/stop-signal.ts";
-import { DID_NOT_START, SystemdNotifier } from "../shared/runtime/systemd-notify.ts";
+import { SystemdNotifier } from "../shared/runtime/systemd-notify.ts";
 import { growV8YoungGeneration } from "../shared/runtime/v8-heap.ts";
 import { systemClock } from "../shared/system-clock.ts";
 import { brokenProgram } from "../shared/wire/program-report.ts";
@@ -28,8 +27,8 @@ export async function runHost(config: Config, id: NodeId): Promise<void> {
   const onWait = (reason: string): void => void manager.notReady(`waits for its vault: ${reason}`);
   const starting = startHostProcess({ config, id, log, onWait, onFileWait: manager.onFileWait });
   const { host, stop, reload } = await starting.catch(async (error: unknown) => {
-    // systemd keeps the last status of a failed unit, which would still blame the vault.
-    await manager.notReady(DID_NOT_START + reasonOf(error));
+    // A line about the vault that is still on its way must not replace the reason of the failed start.
+    await manager.silence();
     throw error;
   });
   growV8YoungGeneration();

@@ -78,7 +78,10 @@ export async function runProxy(
 ): Promise<void> {
   collectInOneThread();
   const log = await processLog(id);
+  // `systemctl reload` only sends a signal, so people look here for its outcome.
+  let failedReload = "";
   const status = (): string =>
+    failedReload +
     proxy
       .status()
       .pools.map((pool) => `${pool.id}: ${pool.state}`)
@@ -197,6 +200,10 @@ export async function runProxy(
     setReloading: proxy.setReloading,
     withdraw: proxy.withdraw,
     resume: proxy.resume,
+    onStay: (reason) => {
+      failedReload = `the last reload failed, and the old process goes on (${reason}). `;
+      manager.refresh();
+    },
     // Only the parent hears of that end. systemd restarts the proxy when the unit has no process left.
     onEnd: () => void (process.env["NOTIFY_SOCKET"] !== undefined && process.exit(1)),
     start: startProgram,

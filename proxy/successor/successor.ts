@@ -25,6 +25,8 @@ export interface SuccessorOptions {
   readonly withdraw: () => Promise<void>;
   /** Does so again. */
   readonly resume: () => Promise<void>;
+  /** Called when no new process has come about, and this one goes on. */
+  readonly onStay: (reason: string) => void;
   /** Called if the new process ends after it has served, while this one still runs. */
   readonly onEnd: () => void;
   /** Starts the program anew with further descriptors and environment variables. */
@@ -64,7 +66,7 @@ export class Successor {
     const { log, obstacle, listeners, setReloading } = this.#options;
     if (this.#child !== null || this.#isStarting) return;
     const reason = obstacle();
-    if (reason !== null) return logNotReplaced(log, reason);
+    if (reason !== null) return this.#stay(reason);
     logReplacing(log);
     this.#isStarting = true;
     setReloading(true);
@@ -101,6 +103,7 @@ export class Successor {
   #stay(reason: string): void {
     logNotReplaced(this.#options.log, reason);
     this.#options.setReloading(false);
+    this.#options.onStay(reason);
   }
 
   #follow(child: ChildProcess): void {

@@ -35,6 +35,29 @@ export const DID_NOT_START = "did not start: ";
 /** A line break would begin another message. */
 const statusLine = (text: string): string => `STATUS=${text.replaceAll(/\s+/g, " ")}`;
 
+/** A process is one node, and an error at its stop is no failed start. */
+let wasReady = false;
+
+/**
+ * Runs a node. systemd keeps the last status of a failed unit, so this replaces it with the reason why the node did not start.
+ * @throws what `run` throws
+ */
+export async function tellingFailedStart(
+  options: Pick<SystemdNotifierOptions, "env" | "clock">,
+  run: () => Promise<void>,
+): Promise<void> {
+  try {
+    await run();
+  } catch (error) {
+    // The output of the process has the error, too.
+    if (!wasReady && isManaged(options.env))
+      await notify([statusLine(DID_NOT_START + reasonOf(error))], options).catch(() => undefined);
+    throw error;
+  }
+}
+
+const isManaged = (env: Env): boolean => env["NOTIFY_SOCKET"] !== undefined;
+
 export class SystemdNotifier {
   readonly #options: SystemdNotifierOptions;
   #timer: Cancel = () => undefined;
@@ -77,6 +100,11 @@ export class SystemdNotifier {
     return !this.#failed;
   }
 
+  /** Sends the status line now, and not only with the next report. */
+  refresh(): void {
+    if (this.#isEnabled) this.#send(...(this.#watchdogMs === null ? [] : ["WATCHDOG=1"]), this.#status);
+  }
+
   /** Says no more, because another process has become the service's main process. */
   silence(): Promise<void> {
     this.#timer();
@@ -97,7 +125,7 @@ export class SystemdNotifier {
   }
 
   get #isEnabled(): boolean {
-    return this.#options.env["NOTIFY_SOCKET"] !== undefined;
+    return isManaged(this.#options.env);
   }
 
   get #status(): string {
@@ -112,6 +140,7 @@ export class SystemdNotifier {
   }
 
   #begin(...words: readonly string[]): void {
+    wasReady = true;
     const status = this.#status;
     this.#send(...words, status);
     this.#scheduleWatchdog();
@@ -122,7 +151,7 @@ export class SystemdNotifier {
     this.#earlyTimer = this.#options.clock.after(EARLY.everyMs, () => {
       const status = this.#isSending ? sent : this.#status;
       // The watchdog's own message is left out while this one is sent.
-      if (status !== sent) this.#send(...(this.#watchdogMs === null ? [] : ["WATCHDOG=1"]), status);
+      if (status !== sent) this.refresh();
       if (looks > 1) this.#lookEarly(status, looks - 1);
     });
   }
@@ -131,7 +160,7 @@ export class SystemdNotifier {
     const watchdogMs = this.#watchdogMs;
     this.#timer = this.#options.clock.after(watchdogMs === null ? STATUS_MS : watchdogMs / 2, () => {
       // Skips this message if the previous one is still waiting, because it would say the same.
-      if (!this.#isSending) this.#send(...(watchdogMs === null ? [] : ["WATCHDOG=1"]), this.#status);
+      if (!this.#isSending) this.refresh();
       this.#scheduleWatchdog();
     });
   }

@@ -1,7 +1,7 @@
 /** Nodes under systemd: their messages to a real datagram socket, and systemd's check of the units. */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -106,6 +106,33 @@ describe.skipIf(!has("systemd-notify") || !has("python3"))("a node under systemd
     expect(heard.findLast((line) => line.startsWith("STATUS="))).toMatch(
       /^STATUS=did not start: Cannot load the application .*Sett is not defined/,
     );
+  });
+
+  it.each(["host-a", "proxy-1", "host-a-member"])("%s says that it did not start with a wrong setting", async (id) => {
+    const { socket, heard } = await listen();
+    let variables = {};
+    const placement = { ...ON_LOOPBACK, environment: () => variables };
+    const nodes = await Nodes.make({ hosts: 3, onMembers: id.endsWith("-member"), placement });
+    onTestFinished(() => nodes.end());
+    if (nodes.members.includes(id)) await nodes.signal(id, "SIGTERM");
+    appendFileSync(join(nodes.folder, "hotspare.yaml"), "\nhelth: {}\n");
+    variables = { NOTIFY_SOCKET: socket };
+    nodes.start(id);
+    await until(() => heard.length > 1);
+    expect(heard[1]).toMatch(/^STATUS=did not start: .*helth/);
+  });
+
+  it("a proxy says why its last reload failed", async () => {
+    const { socket, heard } = await listen();
+    const environment = () => ({ NOTIFY_SOCKET: socket });
+    const nodes = await Nodes.make({ hosts: 1, placement: { ...ON_LOOPBACK, environment } });
+    onTestFinished(() => nodes.end());
+    nodes.start("proxy-1");
+    await until(() => heard.some((line) => line.startsWith("READY=1")));
+    appendFileSync(join(nodes.folder, "hotspare.yaml"), "\nhelth: {}\n");
+    await nodes.signal("proxy-1", "SIGUSR2");
+    await until(() => heard.some((line) => line.includes("helth")));
+    expect(heard.find((line) => line.includes("helth"))).toMatch(/^STATUS=the last reload failed, .*helth.* main: /);
   });
 
   it("a host names its role in each pool, also if they run in threads", async () => {

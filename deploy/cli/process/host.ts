@@ -6,6 +6,7 @@ import { misused } from "../../../shared/errors.ts";
 import { parseNodeId } from "../../../shared/ids.ts";
 import { runHost } from "../../../host/main.ts";
 import { withConfig, withExample, type CommandContext, type ConfigOption } from "../terminal/command.ts";
+import { tellingFailedStart } from "../../../shared/runtime/systemd-notify.ts";
 import { nodeConfig } from "./node-config.ts";
 import { prepareHost } from "./prepare-host.ts";
 import { OUTDATED_EXIT, stopWithParent, WAITS_FOR_PARENT } from "./stop-with-parent.ts";
@@ -58,7 +59,7 @@ async function runConfigured(
     const [, isOutdated] = await Promise.all([once(process.stdin, "data"), prepareHost(config, context.env)]);
     if (isOutdated()) process.exit(OUTDATED_EXIT);
   }
-  return await runHost(await nodeConfig(config, context), parseNodeId(id));
+  await tellingFailedStart(context, async () => await runHost(await nodeConfig(config, context), parseNodeId(id)));
 }
 
 function standaloneOf({ id, app, data, listen, trust, worker, workers }: HostOptions): StandaloneChoice {

@@ -10,7 +10,7 @@ import { systemSockets } from "../../../shared/net/sockets.ts";
 import { killSelf } from "../../../shared/runtime/kill-self.ts";
 import { processLog } from "../../../shared/runtime/process-log.ts";
 import { nextStopSignal } from "../../../shared/runtime/stop-signal.ts";
-import { SystemdNotifier } from "../../../shared/runtime/systemd-notify.ts";
+import { SystemdNotifier, tellingFailedStart } from "../../../shared/runtime/systemd-notify.ts";
 import { KeyRing } from "../../../shared/signature/key-ring.ts";
 import { Networks } from "../../../shared/tls/networks.ts";
 import { watchNetworks } from "../../../shared/tls/tls-watch.ts";
@@ -34,7 +34,7 @@ export function memberCommand(command: Command, context: CommandContext): void {
   withExample(withConfig(command, context), "hotspare member --id host-a --config hotspare.yaml").action(
     async (options: MemberOptions) => {
       stopWithParent(context.env);
-      await runMember(options, context);
+      await tellingFailedStart(context, () => runMember(options, context));
     },
   );
 }

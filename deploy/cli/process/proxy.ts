@@ -2,6 +2,7 @@
 import { resolve } from "node:path";
 import type { Command } from "commander";
 import { parseNodeId } from "../../../shared/ids.ts";
+import { tellingFailedStart } from "../../../shared/runtime/systemd-notify.ts";
 import { runProxy } from "../../../proxy/main.ts";
 import { takePredecessor } from "../../../proxy/successor/predecessor.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
@@ -43,15 +44,18 @@ export function proxyCommand(command: Command, context: CommandContext): void {
       };
       const makeDrill: DrillTimerOptions["make"] = async (due) => await (await (loading ??= load())).drill(id, due);
       const predecessor = takePredecessor(context.env, process, context.clock);
-      try {
+      const run = async (): Promise<void> => {
         const own = await nodeConfig(config, context);
         // The predecessor has looked.
         const isOriginal = predecessor !== null || (await awaitOwnVault(own, context));
         await runProxy(own, parseNodeId(id), { actions, makeDrill, predecessor, isOriginal });
-      } catch (error) {
-        await predecessor?.fail(reasonOf(error));
+      };
+      if (predecessor === null) return await tellingFailedStart(context, run);
+      // The status line belongs to the predecessor, which goes on.
+      await run().catch(async (error: unknown) => {
+        await predecessor.fail(reasonOf(error));
         throw error;
-      }
+      });
     },
   );
 }

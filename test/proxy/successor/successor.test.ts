@@ -22,6 +22,7 @@ function replaceBy(script: string, program = process.execPath) {
     setReloading: (isReloading) => void reloading.push(isReloading),
     withdraw: note("withdraws"),
     resume: note("resumes"),
+    onStay: () => undefined,
     onEnd: () => void happened.push("hears of its end"),
     start: (_, env) => spawn(program, ["-e", script], { stdio: ["ignore", "ignore", "ignore", "ipc"], env }),
   });
