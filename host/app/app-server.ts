@@ -47,7 +47,7 @@ import { PoolCalls, type Slip } from "./calls/pool-calls.ts";
 import { refusingPoolCalls, Registration } from "./calls/registration.ts";
 import { onDroppedJob } from "./calls/dropped-jobs.ts";
 import { noteRoutePlace, readyWithPlaces } from "./calls/route-place.ts";
-import { JOB_DROPPED, SlipLog } from "./calls/slip-log.ts";
+import { JOB_DROPPED, JSON_EMPTY, SlipLog } from "./calls/slip-log.ts";
 import { guardSocketListeners } from "./calls/socket-listeners.ts";
 import { TraceBudget } from "./calls/trace-budget.ts";
 import { leavesBody } from "./body/leaves-body.ts";
@@ -140,7 +140,9 @@ export class AppServer {
         slips.silent(by, request);
       });
     }
-    onDroppedJob((dropped) => options.log.warn({ ...dropped }, JOB_DROPPED), { hasHandlers: true });
+    onDroppedJob((slip) => options.log.warn({ ...slip }, slip.kind === "empty" ? JSON_EMPTY : JOB_DROPPED), {
+      hasHandlers: true,
+    });
     warnOfListening(server.fastify, options.log, () => !registration.isOver);
     const contexts: FastifyInstance[] = [];
     server.fastify.addHook("onRegister", (context) => void contexts.push(context));

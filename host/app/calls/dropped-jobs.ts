@@ -3,15 +3,16 @@
  * exist. This is only a warning: a program may make a statement, and then decide against it. Also finds other
  * statements that a job returns or writes in place of passing them to `complete`.
  */
-import { placeOfCall, traceCall } from "../../../shared/runtime/application-place.ts";
+import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { MAKES_NEW, sourceOfKey } from "./doubtful-keys.ts";
+import { findLostPart } from "./responses/lost-parts.ts";
 import { placeOfProperty } from "./source/source-text.ts";
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
   readonly reason: string;
-  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`: its name changes. `empty`: its result. */
+  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`: its name changes. `empty`: JSON keeps nothing of a value. */
   readonly kind?: "change" | "repeated" | "unawaited" | "step" | "empty";
 }
 
@@ -150,13 +151,23 @@ export function findRepeatedStep(name: string, { callee, hasToken }: JobCaller):
     tellOnce({ place, reason: "give it the same name in each attempt", kind: "step" });
 }
 
-/** Call it with the result of each step. */
-export function findEmptiedResult(job: string, step: string, result: unknown): void {
-  const kind = Object.prototype.toString.call(result).slice("[object ".length, -1);
-  if (!["Response", "Map", "Set"].includes(kind)) return;
-  const cure = kind === "Response" ? "Check its status in the step, and return the body" : "Return a list or an object";
-  const reason = `step ${step} of job ${job} has returned a ${kind}, which becomes {}. ${cure}`;
-  tellOnce({ place: null, reason, kind: "empty" }, `${job} ${kind}`);
+/** What to do about each kind of value that JSON shows as `{}`. */
+const EMPTIED: ReadonlyMap<string, string> = new Map([
+  ["Response", "Check its status, and use its body"],
+  ["Map", "Use a list or an object"],
+  ["Set", "Use a list or an object"],
+]);
+
+/** Call it with the result of each step, and with the data of each new job. `step`: `null` for the data. */
+export function findEmptiedValue(job: string, step: string | null, whole: unknown): void {
+  const { path = "", value = whole } = findLostPart(whole) ?? {};
+  const kind = Object.prototype.toString.call(value).slice("[object ".length, -1);
+  const cure = EMPTIED.get(kind);
+  if (cure === undefined) return;
+  const holder = step === null ? `the data of job ${job} has` : `step ${step} of job ${job} has returned`;
+  const reason = `${holder} a ${kind}${path && ` in ${path}`}, which becomes {}. ${cure}`;
+  const place = step === null ? withLongStacks(() => nearestPlace(new Error(reason))) : null;
+  tellOnce({ place, reason, kind: "empty" }, place ?? `${job} ${kind}`);
 }
 
 /** Returns `undefined` if the call was judged before. */

@@ -9,7 +9,7 @@ import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
 import { COMMIT_LSN, JOB_TIME, runInCommit } from "./tables/commit-values.ts";
 import { NO_JOB_TABLES } from "./tables/job-tables.ts";
-import { watchStatement } from "../calls/dropped-jobs.ts";
+import { findEmptiedValue, watchStatement } from "../calls/dropped-jobs.ts";
 import { currentJob } from "../workers/current-job.ts";
 import { wrongJob } from "./wrong-job.ts";
 
@@ -173,6 +173,7 @@ function textOf(name: string, data: unknown): string {
   if (text === undefined) throw wrongJob(name, `its data is a ${typeof data}, which JSON cannot hold`);
   if (Buffer.byteLength(text) > MAX_DATA_BYTES)
     throw wrongJob(name, "its data is larger than 1 MiB. Store it as a file or a row, and name that");
+  if (text.includes("{}")) findEmptiedValue(name, null, data);
   return text;
 }
 

@@ -9,7 +9,7 @@ import { currentJob, runAsJob } from "../workers/current-job.ts";
 import type { WorkerClient } from "../workers/worker-client.ts";
 import {
   findDroppedJobs,
-  findEmptiedResult,
+  findEmptiedValue,
   findRepeatedStep,
   findReturnedStatement,
   isChangeList,
@@ -257,7 +257,7 @@ export class JobRun {
       throw this.#wrong(`step ${title} was called, but ${this.#over ?? (this.#end === null ? LOST : COMPLETED)}`);
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await this.calls.wholeStep(work)) ?? null;
-    findEmptiedResult(this.claim.name, title, result);
+    findEmptiedValue(this.claim.name, title, result);
     // The end of the job has removed its steps, and no attempt follows that could need the result.
     if (this.#end !== null) return (await this.#end.then(() => result)) as Result;
     const text = this.#textOf(title, result);

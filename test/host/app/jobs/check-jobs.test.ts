@@ -1,6 +1,7 @@
 /** Mistakes in the definition of jobs and in what is given to them: each has an error that names what is accepted. */
 import { expect, test, vi } from "vitest";
 import { newJob, runJobs, type Job, type JobOptions } from "../../../../host/api/public.ts";
+import { onDroppedJob, type DroppedJob } from "../../../../host/app/calls/dropped-jobs.ts";
 
 const run = (): void => undefined;
 
@@ -67,4 +68,17 @@ test("a key that lacks a value is accepted with one warning for each place", () 
     [expect.stringContaining('"[object Object]" of job mail')],
   ]);
   warn.mockRestore();
+});
+
+test("data of which JSON loses a part is accepted with a warning that names the part and the place", () => {
+  const told: DroppedJob[] = [];
+  onDroppedJob((dropped) => void told.push(dropped), { hasHandlers: false });
+  for (const to of [{}, new Set(["kim"]), new Set(["lee"])]) newJob("mail", { to });
+  expect(told).toEqual([
+    {
+      kind: "empty",
+      place: expect.stringMatching(/check-jobs.test.ts:\d/),
+      reason: "the data of job mail has a Set in .to, which becomes {}. Use a list or an object",
+    },
+  ]);
 });

@@ -185,16 +185,17 @@ test("a job is not completed while a call without await may still fail", async (
   await performed;
 });
 
-test("a step that returns the response of fetch is named", async () => {
+test.each([
+  ["a Response", () => new Response(null, { status: 404 })],
+  ["a Set in .tags", () => ({ tags: new Set(["new"]) })],
+])("a step that returns %s is named", async (what, work: () => unknown) => {
   const reasons: string[] = [];
   onDroppedJob(({ reason }) => void reasons.push(reason), { hasHandlers: false });
   const { kept, run } = attempt(() => undefined);
   let isDone = false;
-  void run
-    .perform({ run: ({ step }) => step("charge", () => new Response(null, { status: 404 })) })
-    .then(() => (isDone = true));
+  void run.perform({ run: ({ step }) => step("charge", work) }).then(() => (isDone = true));
   await until(() => kept.clock.pass(10).then(() => isDone));
-  expect(reasons).toEqual([expect.stringContaining("step charge of job pay has returned a Response")]);
+  expect(reasons).toEqual([expect.stringContaining(`step charge of job pay has returned ${what},`)]);
 });
 
 test.each([
