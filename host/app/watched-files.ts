@@ -4,6 +4,7 @@ import { Readable } from "node:stream";
 import { inspect } from "node:util";
 import { isHotspareError } from "../../shared/errors.ts";
 import { noteHandedOver, traceCall } from "../../shared/runtime/application-place.ts";
+import { warnOfUnknownOption } from "./calls/source/warn-at-place.ts";
 import { bytesOf, misuse } from "./body/file-source.ts";
 import type { Files, StoreOptions } from "./files.ts";
 import type { Uploads } from "./uploads.ts";
@@ -22,9 +23,10 @@ export function watchedFiles(files: Files, calls: PoolCalls, unnamed: UnnamedFil
       return run(...values);
     };
   const { uploads } = files;
-  const append = checked("uploads.append", async (...[id, source, ...rest]: Parameters<Uploads["append"]>) =>
-    uploads.append(id, bytesOf(source), ...rest),
-  );
+  const append = checked("uploads.append", async (...[id, source, how]: Parameters<Uploads["append"]>) => {
+    warnOfUnknownOption("pool.files.uploads.append", how, ["offset", "length", "pathOf", "signal"]);
+    return await uploads.append(id, bytesOf(source), how);
+  });
   const store = checked("store", async (...[source, options]: Parameters<Files["store"]>) =>
     files.store(bytesOf(source), checkedOptions(options)),
   );
@@ -87,6 +89,7 @@ async function* handingOver(pieces: AsyncIterable<Uint8Array>): AsyncIterable<Ui
 
 /** A limit such as "10mb" would be none. */
 function checkedOptions(options: StoreOptions | undefined): StoreOptions | undefined {
+  warnOfUnknownOption("pool.files.store", options, ["maxBytes", "signal"]);
   const limit: unknown = options?.maxBytes;
   if (limit === undefined || !Number.isNaN(Number(limit))) return options;
   throw misuse(`pool.files.store needs a number of bytes as maxBytes, and got ${inspect(limit)}`);
@@ -114,11 +117,16 @@ const LIST = "list(db, folder, { from, after, limit })";
 const NO_LIMIT = -1;
 
 /** People pass `null` for the first page. */
-const wholePage = (page: Partial<Page> | undefined): Page => ({
-  from: checkedText(LIST, "from", page?.from ?? ""),
-  after: checkedText(LIST, "after", page?.after ?? ""),
-  limit: page?.limit ?? NO_LIMIT,
-});
+function wholePage(page: Partial<Page> | undefined): Page {
+  if (typeof (page ?? {}) !== "object")
+    throw misuse(`pool.files.${LIST} needs an object after the folder, and got ${inspect(page)}`);
+  warnOfUnknownOption("pool.files.list", page, ["from", "after", "limit"]);
+  return {
+    from: checkedText(LIST, "from", page?.from ?? ""),
+    after: checkedText(LIST, "after", page?.after ?? ""),
+    limit: page?.limit ?? NO_LIMIT,
+  };
+}
 
 /** Wrong arguments would give an empty file. */
 function checkRead(file: unknown, range: unknown): void {

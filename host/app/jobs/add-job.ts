@@ -3,7 +3,7 @@ import { parseDuration } from "../../../shared/config/settings/duration.ts";
 import { OF_NOTHING } from "../calls/doubtful-keys.ts";
 import { jsonText } from "../../store/json-text.ts";
 import { reasonOf } from "../../../shared/errors.ts";
-import { nearestPlace, withLongStacks } from "../../../shared/runtime/application-place.ts";
+import { warnAtPlace } from "../calls/source/warn-at-place.ts";
 import type { Query } from "../app-worker.ts";
 import type { Commit } from "../../store/store.ts";
 import type { Db } from "../../store/sqlite/db.ts";
@@ -111,21 +111,12 @@ function readKey(name: string, key: unknown): string | null {
   throw wrongJob(name, `key: found ${found}, expected a text`);
 }
 
-const warned = new Set<string>();
-let lookups = 0;
-/** A place takes some time to find, and clients may send such keys for ever. */
-const MAX_LOOKUPS = 1000;
-
-/** No error, because the text may come from a user. This code has no log, so it writes to the output of the process. */
-function warnOfKey(name: string, key: string): void {
-  if ((lookups += 1) > MAX_LOOKUPS) return;
-  const place = withLongStacks(() => nearestPlace(new Error("key")));
-  if (warned.has(place ?? name)) return;
-  warned.add(place ?? name);
-  process.emitWarning(
-    `the key ${JSON.stringify(key)} of job ${name} lacks a value${place === null ? "" : ` at ${place}`}, and a second job with it is not added`,
+/** No error, because the text may come from a user. */
+const warnOfKey = (name: string, key: string): void =>
+  warnAtPlace(
+    `job ${name}`,
+    (at) => `the key ${JSON.stringify(key)} of job ${name} lacks a value${at}, and a second job with it is not added`,
   );
-}
 
 interface NewJob {
   /** `null`: it gets one. */

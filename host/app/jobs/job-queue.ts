@@ -7,6 +7,7 @@
 import { inspect } from "node:util";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { Db } from "../../store/sqlite/db.ts";
+import { warnOfUnknownOption } from "../calls/source/warn-at-place.ts";
 import type { Commit } from "../../store/store.ts";
 import { addJobWithId, type JobOptions } from "./add-job.ts";
 import { runInCommit } from "./tables/commit-values.ts";
@@ -113,7 +114,9 @@ function countWaiting(db: Db, name: string, max: number): number {
   return Number(count.get(checkedText("name", name), max)?.["n"]);
 }
 
-function claim(db: Db, commit: Commit, { names, limit = 1, holdMs }: ClaimOptions): readonly Lease[] {
+function claim(db: Db, commit: Commit, options: ClaimOptions): readonly Lease[] {
+  warnOfUnknownOption("jobQueue.claim", options, ["names", "limit", "holdMs"]);
+  const { names, limit = 1, holdMs } = options;
   checkCounts({ limit, holdMs });
   if (typeof names !== "object") throw wrong("names", names, "a list of texts");
   const leases: Lease[] = [];

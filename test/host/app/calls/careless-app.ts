@@ -403,6 +403,10 @@ export default (async (app, options) => {
     await pool.write(request, (db, commit) => pool.files.put(db, commit, place, content));
     return await pool.read(request, (db) => pool.files.list(db, "listed", { after: null } as never));
   });
+  app.post("/unknown-options", async (request) => {
+    await pool.files.store("x", { maxSize: 0 } as never);
+    return await pool.read(request, (db) => pool.files.list(db, "none", { prefix: "z" } as never));
+  });
   app.post("/answer-inside", async (request, reply) => {
     await pool.write(request, (db) => {
       db.prepare(INSERT).run("answered");

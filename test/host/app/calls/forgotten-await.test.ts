@@ -567,6 +567,17 @@ it("a handler returns a list of files as it is, also the first page", async () =
   expect(await (await fetch(`${careless.address}/listed`, { method: "POST" })).json()).toMatchObject([{ path: "a" }]);
 });
 
+it("options that the files do not know are named with their lines, once", async () => {
+  const path = "/unknown-options";
+  expect([await post(path), await post(path)]).toEqual(["200", "200"]);
+  const warnings = (): readonly string[] => errors.filter((line) => line.includes("ignores the option"));
+  await until(() => warnings().length > 1);
+  expect(warnings()).toEqual([
+    expect.stringContaining(`pool.files.store ignores the option "maxSize" at ${placeOf(path, "maxSize")}`),
+    expect.stringContaining(`pool.files.list ignores the option "prefix" at ${placeOf(path, "prefix")}`),
+  ]);
+});
+
 it("the query of a request serves as named values", async () => {
   expect(await (await fetch(`${careless.address}/named?name=ann`)).json()).toEqual({ name: "ann" });
 });
