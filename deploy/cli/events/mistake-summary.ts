@@ -81,8 +81,11 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
     if (method !== undefined && fields["isAwaited"] === true && because(fields).includes("is not the primary"))
       return mistake(`${requestOf(fields)}: ${text(call)} failed on a standby`, { ...fields, reason: LEFT_RUNNING });
     // In a timer or listener nobody waits for the function around it.
-    if (method === undefined || because(fields).includes("already sent"))
-      return mistake(`${prefixOf(fields["request"])}${text(call)} failed, and no \`catch\` handles that`, fields);
+    if (method === undefined || /already sent|a WebSocket has many messages/.test(because(fields)))
+      return mistake(
+        `${prefixOf(method === undefined ? fields["request"] : requestOf(fields))}${text(call)} failed, and no \`catch\` handles that`,
+        fields,
+      );
     if (call === OWN_CODE)
       return mistakeOrRoute(`${requestOf(fields)}: an async function without \`await\` failed`, fields);
     if (fields["isAwaited"] === true)

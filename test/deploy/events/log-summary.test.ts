@@ -129,6 +129,21 @@ const told: [string, string, string, string][] = [
     "POST /: pool.write failed, and an `await` is missing before it at /a/app.ts:6:1: x",
   ],
   [
+    "that no `await` is missing where a listener of a WebSocket writes with the request",
+    line({
+      level: 50,
+      msg: SLIP_FAILED,
+      method: "GET",
+      path: "/ws",
+      call: "pool.write",
+      isAwaited: true,
+      place: "/a/app.ts:6:1",
+      err: { message: "a WebSocket has many messages" },
+    }),
+    "trouble",
+    "GET /ws: pool.write failed, and no `catch` handles that at /a/app.ts:6:1: a WebSocket has many messages",
+  ],
+  [
     "where an `await` is missing, although all went well",
     line({ level: 40, msg: SLIP_WAITED, method: "POST", path: "/", call: "pool.write", place: "/a/app.ts:6:1" }),
     "trouble",
