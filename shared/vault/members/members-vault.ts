@@ -10,7 +10,17 @@ import { assert, HotspareError, isHotspareError } from "../../errors.ts";
 import type { Random } from "../../random.ts";
 import { GatheredCalls } from "../../runtime/queues/gathered-calls.ts";
 import { hostsFolder, type VaultFolder, type VaultName } from "../layout.ts";
-import type { Content, FolderPart, Pieces, PutOptions, PutResult, Range, Space, Vault } from "../vault.ts";
+import {
+  MIN_FREE,
+  type Content,
+  type FolderPart,
+  type Pieces,
+  type PutOptions,
+  type PutResult,
+  type Range,
+  type Space,
+  type Vault,
+} from "../vault.ts";
 import { folderOf, vaultPath } from "../vault-path.ts";
 import type { Leaves, ToldVote } from "./member-calls.ts";
 import type { MemberAccess } from "./member-link.ts";
@@ -157,8 +167,15 @@ export class MembersVault implements Vault {
   async space(): Promise<Space> {
     const heard = await this.#quorum.askMajority({ call: "space", asked: {}, isEnough: isAll });
     if (heard === null) throw this.#fault("measure", "its free space");
+    // The inodes of a member without bytes help no write, nor do the bytes of one without inodes.
+    const roomOf = ({ freeBytes, freeInodes }: Space): number =>
+      Math.min(freeBytes / MIN_FREE.freeBytes, freeInodes / MIN_FREE.freeInodes);
+    const best = heard
+      .map(({ told }) => told)
+      .toSorted((one, other) => roomOf(other) - roomOf(one))
+      .filter((space, rank) => rank < MAJORITY || roomOf(space) >= 1);
     const least = (key: keyof Space): number =>
-      heard.map(({ told }) => told[key]).toSorted((one, other) => other - one)[MAJORITY - 1] ?? 0;
+      best.map((space) => space[key]).toSorted((one, other) => other - one)[MAJORITY - 1] ?? 0;
     return { freeBytes: least("freeBytes"), freeInodes: least("freeInodes") };
   }
 

@@ -12,6 +12,7 @@ import type { MemberLink } from "../../../../shared/vault/members/member-link.ts
 import { MembersVault } from "../../../../shared/vault/members/members-vault.ts";
 import { connectMembers } from "../../../../shared/vault/members/open-members.ts";
 import { makeBallot } from "../../../../shared/vault/members/register.ts";
+import { MIN_FREE } from "../../../../shared/vault/vault.ts";
 import { HandClock } from "../../../host/replica/hand-clock.ts";
 import { until } from "../../../until.ts";
 import { LocalMembers } from "./local-members.ts";
@@ -150,4 +151,28 @@ test.each([
   const listed = folders.map(async (folder) => (await vault.list(folder)).map((leaf) => `${folder}/${leaf}`));
   expect(await Promise.all(listed)).toEqual(names);
   expect(held[0].calls.filter((call) => call === "list")).toHaveLength(messages);
+});
+
+const [ROOMY, NO_BYTES, NO_INODES] = [
+  { freeBytes: 2 ** 32, freeInodes: 200_000 },
+  { freeBytes: 0, freeInodes: 100_000 },
+  { freeBytes: 2 ** 31, freeInodes: 0 },
+];
+
+test.each([
+  ["one lacks bytes and another inodes", [NO_BYTES, NO_INODES, ROOMY], false],
+  ["only one lacks bytes", [NO_BYTES, ROOMY, ROOMY], true],
+  ["only one lacks inodes", [ROOMY, NO_INODES, ROOMY], true],
+])("a vault has room only if two members have it, when %s", async (_, spaces, hasRoom) => {
+  const { vault, links, held } = await slowMembers({ away: 0 });
+  for (const { answer } of held) answer();
+  for (const [at, link] of links.entries()) {
+    const ask = link.ask.bind(link);
+    link.ask = async (call, asked, options) => {
+      const heard = await ask(call, asked, options);
+      return heard && { ...heard, answer: { ...heard.answer, ...spaces[at] } };
+    };
+  }
+  const { freeBytes, freeInodes } = await vault.space();
+  expect(freeBytes >= MIN_FREE.freeBytes && freeInodes >= MIN_FREE.freeInodes).toBe(hasRoom);
 });
