@@ -177,6 +177,11 @@ function refuseCutOffHolder({ addresses, pools, proxies }: ClusterStatus, tls: C
       const reason = `${holder} has this address, but its certificate has expired. Run hotspare doctor`;
       throw new HotspareError("HS_UNREACHABLE", { what: "the cluster", address: ip, reason });
     }
+    const lacking = pools.find(({ primary, onlyAt }) => primary !== null && onlyAt?.includes(holder ?? "") === false);
+    if (lacking !== undefined && pool === null && proxy?.health === "up") {
+      const reason = `${holder} has this address, but its configuration lacks that pool. Run hotspare doctor`;
+      throw new HotspareError("HS_UNREACHABLE", { what: `pool ${lacking.id}`, address: ip, reason });
+    }
     const unreached = proxy?.unreached ?? [];
     const lost = pools.find(({ id, primary }) => (pool ?? id) === id && unreached.includes(primary ?? ""));
     if (lost === undefined) continue;

@@ -16,7 +16,8 @@ const OR_SECRET = "If it is allowed, one machine may have an old secret: compare
 /** Healthy proxies seem silent or down, too, if the fault lies with the machine that asks. */
 const OF_ASKER = { follows: [[trouble.tlsSwitch, trouble.stranger, trouble.network]] };
 
-export function addressFindings({ addresses, proxies }: JudgedView, around: Around): readonly Finding[] {
+export function addressFindings(view: JudgedView, around: Around): readonly Finding[] {
+  const { addresses, proxies } = view;
   const lost = addresses.filter(({ holder }) => holder === null);
   // A terminal names each machine once, below the last of the addresses that nobody has.
   const causesAfter = (address: ClusterAddress): readonly Finding[] => (address === lost.at(-1) ? unable(lost) : []);
@@ -26,7 +27,7 @@ export function addressFindings({ addresses, proxies }: JudgedView, around: Arou
       ...address.rivals.map((rival) => usedTwice(address, rival)),
       ...(address.holder === null
         ? [...stranded(address, proxies, around), unheld(address, proxies, causesAfter(address))]
-        : heldOffline(address, proxies)),
+        : [...heldWithoutPools(address, view), ...heldOffline(address, proxies)]),
     ]),
     ...unable(addresses.filter(({ holder }) => holder !== null)),
     ...withoutBeats(addresses, proxies),
@@ -110,6 +111,22 @@ function unable(addresses: readonly ClusterAddress[]): readonly Finding[] {
     const line = warning(SUBJECT, `the machine of ${proxy} could not take ${ips} over: ${reason}`, advice);
     return { ...warn(`${proxy} could not take ${ips} over.`, why, stepOf(advice, because)), lines: [line] };
   });
+}
+
+/** The doctor compares the copies of the configuration, and has a line of its own for this. */
+function heldWithoutPools(
+  { ip, pool, holder }: ClusterAddress,
+  { proxies, pools, self }: JudgedView,
+): readonly Finding[] {
+  const own = holder === self ? pools : proxies.find(({ id }) => id === holder)?.pools;
+  if (pool !== null || !own) return [];
+  const served = [...pools, ...proxies.flatMap((proxy) => proxy.pools ?? [])].filter(({ primary }) => primary !== null);
+  const lacking = new Set(served.map(({ id }) => id)).difference(new Set(own.map(({ id }) => id)));
+  if (lacking.size === 0) return [];
+  const names = namesOf([...lacking].map((id) => ({ id })));
+  const detail = `${holder} has the address, and its configuration lacks ${names}. Such requests get 404, or reach another pool.`;
+  const compare = step("See which copy to change.", "", "hotspare doctor");
+  return [bad(`Clients of ${ip} do not reach ${names}.`, detail, compare)];
 }
 
 /** An offline proxy hands its addresses over only if another one can take them. */

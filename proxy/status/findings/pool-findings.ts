@@ -1,6 +1,6 @@
 /** Pools that are not served, accept no writes, or have no other host. Pure. */
 import { ONLY_FILES } from "../../../shared/wire/reports.ts";
-import { FENCE_REFUSED } from "../../../shared/wire/eligibility.ts";
+import { FENCE_REFUSED, MISTRUST, SHUT_OUT } from "../../../shared/wire/eligibility.ts";
 import { bad, namesOf, step, warn, type Finding, type Step } from "./finding.ts";
 import { lastingError, passingError, trouble, type FindingLine } from "./finding-line.ts";
 import { isActive, isSilent, type Around, type JudgedView } from "./judged-view.ts";
@@ -193,6 +193,8 @@ export function unserved(
         ? []
         : [`${id} waits for ${awaits}${why?.includes(SERVED_LAST) ? `, which ${SERVED_LAST}` : ""}. `],
     )[0] ?? "";
+  const shutOut = waiting.map((pool) => pool.trouble).find((why) => why?.includes(SHUT_OUT) || why?.includes(MISTRUST));
+  const elsewhere = shutOut ? `Other proxies may be serving: ${shutOut}. ` : "";
   const isVaultOld = hosts.some(({ alarms }) => alarms.some(isBehind));
   const saved = isVaultOld
     ? "The vault is older than the data of the hosts, and lacks acknowledged writes. Keep the data folders of all hosts."
@@ -201,7 +203,7 @@ export function unserved(
       : "No acknowledged write is lost.";
   const finding = bad(
     all ? "No host serves." : `${notServed(waiting)}.`,
-    `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}Requests wait for a while, then they fail with 503. ${saved}`,
+    `${left === 0 ? "No host is left" : `${left} of ${hosts.length} hosts answer`}. ${awaited}${elsewhere}Requests wait for a while, then they fail with 503. ${saved}`,
     ...(isVaultOld ? [NEWEST_POOLS] : []),
     ...(waiting.some((pool) => pool.trouble === STILL_OPENED) ? [AWAIT_OPENING] : []),
     ...(present === null || waiting.every(({ next }) => next === null) ? [] : endMaintenance(waiting)),

@@ -306,6 +306,19 @@ describe("status", () => {
     expect(await status(file)).toMatchObject({ code, out: expect.stringMatching(/proxy-2 +up/) });
   });
 
+  test.each([
+    ["proxy-1", 0],
+    ["proxy-2", 69],
+  ])("sees that proxy-2 lacks the pool while %s has the address, and ends with %i", async (holder, code) => {
+    const addresses = [{ ip: "192.0.2.100/24", on: "eth0", pool: null, holder, problem: null }];
+    const proxies = [{ id: "proxy-1" }, { id: "proxy-2", health: "up", pools: [] }];
+    const file = configOf([await proxy({}, { self: "proxy-1", addresses, proxies }), await nobody()], [1, 2]);
+    const elsewhere = 'admin: "0.0.0.0:$2", advertise: "192.0.2.7:8080", gossip: "192.0.2.7:8090"';
+    writeFileSync(file, readFileSync(file, "utf8").replace(/(id: proxy-2.*)admin: "[^:]*:(\d+)"/, `$1${elsewhere}`));
+    const shown = await status(file);
+    expect([shown.code, shown.err.includes("its configuration lacks that pool")]).toEqual([code, code !== 0]);
+  });
+
   test("ends with 69 if hosts reject the expired certificate of the holder of an address", async () => {
     const addresses = [{ ip: "192.0.2.100/24", on: "eth0", pool: null, holder: "proxy-1", problem: null }];
     const certificates = [{ reason: "tls.data.cert: the certificate of CN=m expired on 2026-01-01", isRejected: true }];

@@ -6,6 +6,7 @@ import { noticesOf } from "../../../proxy/notify/notices-of.ts";
 import { findings } from "../../../proxy/status/findings/findings.ts";
 import { asSeen, UNDER_SYSTEMD } from "../../../proxy/status/findings/judged-view.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { SHUT_OUT } from "../../../shared/wire/eligibility.ts";
 import { looksForTwinText } from "../../../shared/wire/vault-outage.ts";
 import { A, B, C, fence, primary, report, RULES, type World } from "../core/world.ts";
 import { followed } from "../../pictures/screens.ts";
@@ -283,6 +284,31 @@ describe("the status page begins with", () => {
 
   test("where to read why a host has ended, because a new start does not help an application with a mistake", () => {
     expect(JSON.stringify(first(followed().dead(B).dead(C))?.steps)).toContain("Its log says why");
+  });
+
+  test.each(["this", "another"])("an alarm that %s proxy has an address, and lacks a pool", (which) => {
+    const status = statusOf(followed());
+    const other = status.proxies.find(({ id }) => id !== status.self)!;
+    const main = { id: "main", epoch: 1, primary: A };
+    const withPools = (pools: typeof other.pools) => {
+      const holder = which === "this" ? status.self : other.id;
+      const addresses = [{ ip: "192.0.2.100/24", on: "eth0", pool: null, holder, problem: null }] as never;
+      const proxies = status.proxies.map((proxy) => (proxy === other ? { ...other, pools } : proxy));
+      return findings({ ...status, addresses, proxies })[0];
+    };
+    expect(withPools([main])?.headline).not.toContain("do not reach");
+    expect(withPools(which === "this" ? [main, { ...main, id: "two" }] : [])).toMatchObject({
+      tone: "bad",
+      headline: `Clients of 192.0.2.100/24 do not reach ${which === "this" ? "two" : "main"}.`,
+    });
+  });
+
+  test("a word that other proxies may serve, if hosts refuse the certificate of this one", () => {
+    const status = statusOf(followed());
+    const trouble = `the certificate of ${status.self} ${SHUT_OUT}`;
+    const pools = status.pools.map((pool) => ({ ...pool, state: "waiting" as const, trouble }));
+    const proxies = status.proxies.map((proxy) => ({ ...proxy, pools: null }));
+    expect(findings({ ...status, pools, proxies })[0]?.detail).toContain(`Other proxies may be serving: ${trouble}.`);
   });
 
   test("an alarm that no host serves, each host to start, and that nothing is lost", () => {
