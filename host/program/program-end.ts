@@ -1,4 +1,5 @@
 /** Why a program that this host ran has ended, and who is to blame. */
+import { explainingHidden } from "./process/hidden-path.ts";
 import { Overdue } from "./process/until-answers.ts";
 import { accessProblem, readOnlyProblem } from "../../shared/vault/access-problem.ts";
 import { isDiskFailure } from "../../shared/vault/data-failure.ts";
@@ -21,7 +22,7 @@ export interface ProgramEnd {
 /** A program that cannot make its first file says only "unable to open database file". @param data its folder. */
 export function endByItself(reason: string, data: string): ProgramEnd {
   const denied = readOnlyProblem(data);
-  return { reason: denied === null ? reason : `${reason}. ${denied}`, vault: null, isOfDisk: false };
+  return { reason: denied === null ? explainingHidden(reason) : `${reason}. ${denied}`, vault: null, isOfDisk: false };
 }
 
 /** @param data the folder of the program. */
@@ -31,7 +32,7 @@ export function endByError(error: unknown, data: string): ProgramEnd {
   const vault = isOfVault(error) ? asTemporary(error) : null;
   const denied = isDenied(error) ? (readOnlyProblem(data) ?? accessProblem(data)) : null;
   return {
-    reason: denied ?? reasonOf(vault ?? error),
+    reason: denied ?? explainingHidden(reasonOf(vault ?? error)),
     vault,
     isOfDisk: isDiskFailure(error),
     isDenied: denied !== null,

@@ -5,6 +5,7 @@
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join, sep } from "node:path";
 import { QUESTION } from "./ask-program.ts";
+import { explainingHidden } from "./hidden-path.ts";
 import { listenersOf } from "./program-listeners.ts";
 import { firstFolderOf } from "../../../shared/config/server-folder.ts";
 import { NOT_INSTALLED } from "../../../shared/wire/program-report.ts";
@@ -51,7 +52,9 @@ export function problemOfCommand(command: string): string | null {
     return null;
   } catch (error) {
     const isDenied = (error as NodeJS.ErrnoException).code === "EACCES";
-    return `${NOT_INSTALLED}: ${isDenied ? "the user of this host may not enter the" : "this host finds no"} folder ${folder}`;
+    return explainingHidden(
+      `${NOT_INSTALLED}: ${isDenied ? "the user of this host may not enter the" : "this host finds no"} folder ${folder}`,
+    );
   }
 }
 

@@ -1,6 +1,6 @@
 /** Programs that cannot work, and what the host says about them. */
 import { execFileSync, spawn, type ChildProcess } from "node:child_process";
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -166,6 +166,21 @@ test("a forgotten slash after $DATA leads back to the database of the pool", () 
   expect(adviceToMove(`${folder}shop.db`, folder)).toMatch(
     /^A slash is missing .* \$DATA\/shop\.db, which has the data/,
   );
+});
+
+test("a path in a home folder is explained only if the home folders are closed to the host", () => {
+  const home = join(folder, "home");
+  mkdirSync(home, { mode: 0o000 });
+  chmodSync(folder, 0o755);
+  const texts = ["can't open file '/home/ann/shop.py'", "can't open file '/opt/home/shop.py'"];
+  // Root may enter every folder.
+  const script = `const { explainingHidden } = await import(process.argv[1]);
+    if (process.getuid() === 0) process.setuid(65534);
+    for (const home of process.argv.slice(2))
+      for (const text of ${JSON.stringify(texts)}) console.log(explainingHidden(text, home).includes("unit hides"));`;
+  const module = join(import.meta.dirname, "../../../host/program/process/hidden-path.ts");
+  const printed = execFileSync(process.execPath, ["--input-type=module", "-e", script, module, home, "/"]);
+  expect(String(printed)).toBe("true\nfalse\nfalse\nfalse\n");
 });
 
 test.skipIf(process.getuid?.() === 0)("a folder that the host may not enter counts as a missing program", () => {
