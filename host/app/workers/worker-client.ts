@@ -15,7 +15,7 @@ import {
   type WorkerRequest,
 } from "./worker-messages.ts";
 import { DoubtfulKeys } from "../calls/doubtful-keys.ts";
-import { missedInLists } from "../calls/source/missed-value.ts";
+import { missedInLists, missedInWrittenLists } from "../calls/source/missed-value.ts";
 import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { findObjectText, strayObject } from "../../store/sqlite/checked-parameters.ts";
 import { MissingValues } from "../../store/sqlite/missing-values.ts";
@@ -27,7 +27,7 @@ import type { WorkerNotice } from "./worker-notices.ts";
 const MAX_CALLS = 64;
 /** So often the line of a statement that lacks values is looked for, which takes some time. */
 const MAX_LOOKS = 1000;
-/** The worker examines the calling code for this many reads of each statement. */
+/** The worker examines the calling code for this many calls of each statement. */
 const LOOKS_PER_READ = 50;
 const MAX_LETTERS = 200;
 /** Taken for a key, such a statement would never run. */
@@ -46,7 +46,7 @@ export class WorkerClient implements WorkerPool {
   readonly #told = new Set<string>();
   /** Statements that lack values, and were checked before they were sent. */
   readonly #early = new Set<string>();
-  /** How often the code around a read was examined, by its first statement. Several places may have the same one. */
+  /** How often the code around a read or write was examined, by its first statement. Several places may have the same one. */
   readonly #reads = new Map<string, number>();
   /** Places that a warning has named. */
   readonly #misread = new Set<string>();
@@ -82,12 +82,10 @@ export class WorkerClient implements WorkerPool {
   async read(consistency: "linearizable" | "local", ...queries: readonly Query[]): Promise<readonly Row[][]> {
     if (consistency !== "linearizable" && consistency !== "local")
       throw misuse('the first argument must be "local" or "linearizable", as in pool.read("local", sql)');
-    const [query] = queries;
-    const sql = typeof query === "string" ? query : query?.[0];
-    const isNew = sql !== undefined && this.#reads.size < MAX_LOOKS && (this.#reads.get(sql) ?? 0) < LOOKS_PER_READ;
-    const trace = isNew ? withLongStacks(() => new Error("read")) : null;
+    const sql = this.#unexamined(queries);
+    const trace = sql === null ? null : withLongStacks(() => new Error("read"));
     const lists = await this.#call<Row[][]>({ type: "read", consistency, queries });
-    if (isNew) this.#lookForMisreading(sql, nearestPlace(trace), lists);
+    if (sql !== null) this.#lookForMisreading(sql, nearestPlace(trace), lists, missedInLists);
     return lists;
   }
 
@@ -95,8 +93,10 @@ export class WorkerClient implements WorkerPool {
     if (Array.isArray(key) || (typeof key === "string" && (queries.length === 0 ? /\s/ : CHANGES_ROWS).test(key)))
       throw misuse("the first argument must be a key or null, as in pool.write(null, sql)");
     // The line of the application is on the stack only now.
-    const trace = typeof key === "string" ? withLongStacks(() => new Error("write")) : null;
+    const sql = this.#unexamined(queries);
+    const trace = typeof key === "string" || sql !== null ? withLongStacks(() => new Error("write")) : null;
     const written = await this.#call<WorkerWritten>({ type: "write", key, queries });
+    if (sql !== null) this.#lookForMisreading(sql, nearestPlace(trace), written.value, missedInWrittenLists);
     if (typeof key !== "string") return written;
     // Values may differ in a retry, such as the time.
     const work = queries
@@ -184,8 +184,15 @@ export class WorkerClient implements WorkerPool {
     }
   }
 
-  #lookForMisreading(sql: string, place: string | null, lists: readonly Row[][]): void {
-    const missed = place === null ? null : missedInLists(place, lists);
+  /** Returns the first statement; `null`: the code around it was examined often enough. */
+  #unexamined([query]: readonly Query[]): string | null {
+    const sql = typeof query === "string" ? query : query?.[0];
+    const isNew = sql !== undefined && this.#reads.size < MAX_LOOKS && (this.#reads.get(sql) ?? 0) < LOOKS_PER_READ;
+    return isNew ? sql : null;
+  }
+
+  #lookForMisreading(sql: string, place: string | null, lists: readonly Row[][], find: typeof missedInLists): void {
+    const missed = place === null ? null : find(place, lists);
     // Only a row tells the names of the columns, so an empty result is examined again.
     const isOpen = place !== null && missed === null && lists[0]?.length === 0 && this.#emptyLooks < MAX_LOOKS;
     if (isOpen) this.#emptyLooks += 1;

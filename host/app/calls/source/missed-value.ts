@@ -29,6 +29,10 @@ const TAKEN =
 const CONCURRENT = /\bPromise\.|\.(?:then|catch)\(|\bvoid |\bawait \w+\s*(?:[;,)}]|$)/m;
 const IN_LISTS =
   "in a worker or job pool.read returns one list of rows for each statement. Write const [rows] = await pool.read(…), or const [[row]] for the first row";
+const IN_VALUE =
+  "in a worker or job the `value` of pool.write has one list of rows for each statement. End the statement with `returning`, and write const { value: [rows] } = await pool.write(…)";
+/** What other libraries return for a statement. */
+const OF_DRIVERS: ReadonlySet<string> = new Set(["changes", "lastInsertRowid", "rowCount", "affectedRows", "rows"]);
 
 const lacksReturn = (call: string): string =>
   `the function of pool.${call} returns nothing. Write \`return\` before its query`;
@@ -104,17 +108,53 @@ function comparedWithNull(place: string): Line | undefined {
 
 /** For the read of a worker. @param lists the rows of each statement. */
 export function missedInLists(place: string, lists: readonly (readonly object[])[]): MissedValue | null {
-  const { lines, name, first, fields, fieldsOfFirst } = takenAt(place);
-  const isColumn = (field = ""): boolean => !(field in []) && Object.hasOwn(lists[0]?.[0] ?? {}, field);
-  if ([...fields, ...fieldsOfFirst].some(isColumn)) return { place, reason: IN_LISTS };
+  const taken = takenAt(place);
+  const isColumn = (field = ""): boolean => hasColumn(lists, field);
+  if ([...taken.fields, ...taken.fieldsOfFirst].some(isColumn)) return { place, reason: IN_LISTS };
+  const found = lineWithRows(taken, lists.length, isColumn);
+  return found === undefined ? null : { place: found.place, reason: IN_LISTS };
+}
+
+/** The same for the write of a worker, whose `value` has the lists. */
+export function missedInWrittenLists(place: string, lists: readonly (readonly object[])[]): MissedValue | null {
+  const { lines, name: whole, list, fields } = takenAt(place);
+  if (fields.some((field) => field !== "" && !OF_RESULT.has(field))) return { place, reason: IN_VALUE };
+  const isColumn = (field = ""): boolean => hasColumn(lists, field) || OF_DRIVERS.has(field);
+  const [taken, alias = "value", first] = /\bvalue\b(?:\s*:\s*(?:(\w+)|\[(\w+)\]))?(?=\s*(?:,|$))/.exec(list) ?? [];
+  const name = whole === undefined ? alias : String.raw`${whole}\.value`;
+  if (whole === undefined && taken === undefined) return null;
+  const stray = new RegExp(String.raw`(?<![\w.])${whole}\??\.(?!(?:${[...OF_RESULT].join("|")})\b)\w`);
+  const scope = whole === undefined ? lines : scopeOf(whole, lines);
+  const found =
+    (whole === undefined ? undefined : scope.find(({ text }) => stray.test(text))) ??
+    lineWithRows({ lines: scope, name: first === undefined ? name : undefined, first }, lists.length, isColumn);
+  return found === undefined ? null : { place: found.place, reason: IN_VALUE };
+}
+
+const hasColumn = (lists: readonly (readonly object[])[], field: string): boolean =>
+  !(field in []) && Object.hasOwn(lists[0]?.[0] ?? {}, field);
+
+interface TakenLists {
+  readonly lines: readonly Line[];
+  /** The variable with all lists, or else the one with the first list. */
+  readonly name: string | undefined;
+  readonly first: string | undefined;
+}
+
+/** Returns the line that takes the lists for rows, or a list for a row. `count`: of the lists. */
+function lineWithRows(
+  { lines, name, first }: TakenLists,
+  count: number,
+  isColumn: (field?: string) => boolean,
+): Line | undefined {
   const variable = name ?? first;
-  if (variable === undefined) return null;
+  if (variable === undefined) return undefined;
   const [call = ""] = lines
     .map(({ text }) => text)
     .join("\n")
     .split(/\);?$/m, 1);
   // Code that builds its statements has a reason to go through their results.
-  const isOneList = name !== undefined && lists.length === 1 && !call.includes("...");
+  const isOneList = name !== undefined && count === 1 && !call.includes("...");
   const asRow = new RegExp(String.raw`(?<![\w.])${variable}${name ? String.raw`(?:\[0\])?` : ""}[?!]?\.(\w+)`, "g");
   const asRows = new RegExp(
     String.raw`(?<![\w.])${variable}\.(?:length|map|filter|find|some|forEach)\b|\bof ${variable}\)`,
@@ -126,13 +166,12 @@ export function missedInLists(place: string, lists: readonly (readonly object[])
     !/s$|list|result/i.test(first) &&
     !scope.some(({ text }) => asRows.test(text) || text.includes(`${first}[`));
   const tested = new RegExp(String.raw`\bif ?\(!?${variable}\)`);
-  const found = scope.find(
+  return scope.find(
     ({ text }) =>
       [...text.matchAll(asRow)].some(([, field]) => isColumn(field)) ||
       (isOneList && asRows.test(text)) ||
       (isTakenForRow && tested.test(text)),
   );
-  return found === undefined ? null : { place: found.place, reason: IN_LISTS };
 }
 
 /** For a route that writes while one of its reads still runs. @param place of the route. */
@@ -173,7 +212,14 @@ function takenAt(place: string) {
   const isOfCall = ({ 0: text, index }: RegExpExecArray): boolean => index < column && column <= index + text.length;
   const taken = CHAINED.test(aroundCall(place)[1]) ? undefined : lines[0]?.text.matchAll(TAKEN).find(isOfCall);
   const [, name, list = "", first, listOfFirst = ""] = taken ?? [];
-  return { lines, name, first, fields: namesIn(fieldOfAwaited(place) ?? list), fieldsOfFirst: namesIn(listOfFirst) };
+  return {
+    lines,
+    name,
+    first,
+    list,
+    fields: namesIn(fieldOfAwaited(place) ?? list),
+    fieldsOfFirst: namesIn(listOfFirst),
+  };
 }
 
 /** A rest has no name, and a default may have commas of its own. */

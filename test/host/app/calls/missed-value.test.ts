@@ -2,7 +2,12 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { isChangeList } from "../../../../host/app/calls/dropped-jobs.ts";
-import { missedInLists, missedInRead, missedInWrite } from "../../../../host/app/calls/source/missed-value.ts";
+import {
+  missedInLists,
+  missedInRead,
+  missedInWrite,
+  missedInWrittenLists,
+} from "../../../../host/app/calls/source/missed-value.ts";
 import { unawaitedHelper, unawaitedInHooks } from "../../../../host/app/calls/source/unawaited-helper.ts";
 import { noteApplicationFile } from "../../../../shared/runtime/application-files.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
@@ -64,6 +69,27 @@ it.each([
   const file = join(folder, `route-${(files += 1)}.js`);
   writeFileSync(file, `const row = await pool.read(request, one);\n${test}`);
   expect(missedInRead(`${file}:1:24`, undefined) !== null).toBe(isNamed);
+});
+
+it.each([
+  ["{ value: rows }", "if (rows.length === 0) return;", true],
+  ["{ value }", "if (value.changes === 0) return;", true],
+  ["{ value }", "send(value[0].id);", true],
+  ["{ value: [row] }", "if (!row) return;", true],
+  ["{ changes }", "", true],
+  ["result", "if (result.changes === 0) return;", true],
+  ["result", "if (result.value.length === 0) return;", true],
+  ["result", "if (result.replayed || result.value[0].length === 0) return result.lsn;", false],
+  ["{ value: [rows] }", "if (rows.length === 0) return;", false],
+  ["{ value: [[row]], lsn }", "if (!row) return row.id + value.length;", false],
+  ["{ value: [, rows] }", "if (rows.length === 0) return;", false],
+  ["{ value }", "send(value[0][0].id);", false],
+  ["{ replayed }", "if (value.length === 0) return;", false],
+])("the host names a job that takes %s from a write, and then runs %j: %s", (taken, use, isNamed) => {
+  const file = join(folder, `job-${(files += 1)}.js`);
+  const start = `const ${taken} = await pool.`;
+  writeFileSync(file, `${start}write(key, sql);\n${use}`);
+  expect(missedInWrittenLists(`${file}:1:${start.length + 1}`, [[{ id: 1 }]]) !== null).toBe(isNamed);
 });
 
 it("a route may take a column named value from an empty object that stands for a missing row", () => {
