@@ -6,14 +6,20 @@
 import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../shared/runtime/application-place.ts";
 import { MAKES_NEW, sourceOfKey } from "./doubtful-keys.ts";
 import { findLostPart } from "./responses/lost-parts.ts";
+import { setByStepAt } from "./source/fresh-value.ts";
 import { placeOfProperty } from "./source/source-text.ts";
+
+/**
+ * `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`:
+ * its name changes. `empty`: JSON keeps nothing of a value. `unkept`: a step sets a variable. `error`: a job returns one.
+ */
+export const SLIP_KINDS = ["change", "repeated", "unawaited", "step", "empty", "unkept", "error"] as const;
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
   readonly place: string | null;
   readonly reason: string;
-  /** `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`: its name changes. `empty`: JSON keeps nothing of a value. */
-  readonly kind?: "change" | "repeated" | "unawaited" | "step" | "empty";
+  readonly kind?: (typeof SLIP_KINDS)[number];
 }
 
 interface Watch {
@@ -117,6 +123,13 @@ export function findReturnedStatement(name: string, result: unknown, declaredAt:
   });
 }
 
+/** Call it with the result of a job, and with that of each step. */
+export function findReturnedError(name: string, result: unknown, declaredAt: string | null = null): void {
+  if (!Error.isError(result)) return;
+  const reason = `job ${name} has returned it, at its end or from a step. Throw it, so that the job runs again`;
+  tellOnce({ place: declaredAt && placeOfProperty(declaredAt, name), reason, kind: "error" }, `${name} error`);
+}
+
 const judged = new Set<string | null>();
 let lookups = 0;
 /** Statements whose second run changes something again. */
@@ -151,11 +164,28 @@ export function findRepeatedStep(name: string, { callee, hasToken }: JobCaller):
     tellOnce({ place, reason: "give it the same name in each attempt", kind: "step" });
 }
 
+const judgedSteps = new Set<string>();
+
+/** Call it for each step. The same text of a function is judged once, because its line takes some time to find. */
+export function findUnkeptValue(work: unknown, { callee }: Pick<Maker, "callee">): void {
+  const source = typeof work === "function" ? String(work) : "";
+  if (judgedSteps.has(source) || judgedSteps.size >= MAX_CHECKS) return;
+  judgedSteps.add(source);
+  const place = placeOfCall(traceCall(callee), null);
+  const name = place && setByStepAt(place);
+  const reason = `the next attempt skips this step, and lacks \`${name}\`. Return it from the step, and use the result`;
+  if (name) tellOnce({ place, reason, kind: "unkept" }, `${place} unkept`);
+}
+
 /** What to do about each kind of value that JSON shows as `{}`. */
 const EMPTIED: ReadonlyMap<string, string> = new Map([
   ["Response", "Check its status, and use its body"],
   ["Map", "Use a list or an object"],
   ["Set", "Use a list or an object"],
+  ["Headers", "Use Object.fromEntries"],
+  ["URLSearchParams", "Use Object.fromEntries"],
+  ["FormData", "Use Object.fromEntries"],
+  ...["ArrayBuffer", "Blob", "File", "ReadableStream"].map((kind) => [kind, "Use a text, such as Base64"] as const),
 ]);
 
 /** Call it with the result of each step, and with the data of each new job. `step`: `null` for the data. */
@@ -165,7 +195,7 @@ export function findEmptiedValue(job: string, step: string | null, whole: unknow
   const cure = EMPTIED.get(kind);
   if (cure === undefined) return;
   const holder = step === null ? `the data of job ${job} has` : `step ${step} of job ${job} has returned`;
-  const reason = `${holder} a ${kind}${path && ` in ${path}`}, which becomes {}. ${cure}`;
+  const reason = `${holder} ${kind.startsWith("A") ? "an" : "a"} ${kind}${path && ` in ${path}`}, which becomes {}. ${cure}`;
   const place = step === null ? withLongStacks(() => nearestPlace(new Error(reason))) : null;
   tellOnce({ place, reason, kind: "empty" }, place ?? `${job} ${kind}`);
 }

@@ -11,9 +11,12 @@ import {
   findDroppedJobs,
   findEmptiedValue,
   findRepeatedStep,
+  findReturnedError,
   findReturnedStatement,
+  findUnkeptValue,
   isChangeList,
 } from "../calls/dropped-jobs.ts";
+import { warnAtPlace } from "../calls/source/warn-at-place.ts";
 import { insist } from "./insist.ts";
 import type { Job, RunningJob } from "./job.ts";
 import { JobCalls } from "./job-calls.ts";
@@ -52,6 +55,7 @@ const MAX_RESULT_LETTERS = 128 * 1024;
 export const LOST = "it was cancelled, or another worker has it";
 const RETURNED = "its function run has returned already. Await what it calls there";
 const COMPLETED = "complete has ended the job before. Call complete last";
+const ONLY_WORK = "That function takes values from the variables around it, and retries is an option of the job";
 const FAILED = "the attempt has failed";
 /** So long a failed attempt waits for its other steps. The job may have given one up because it hangs. */
 const LAST_STEPS_MS = 30_000;
@@ -147,8 +151,10 @@ export class JobRun {
       get signal() {
         return signalNow();
       },
-      step: (title, work) => {
+      step: (title, work, ...more: readonly unknown[]) => {
+        if (more.length > 0) warnAtPlace("step", (at) => `step ignores what follows its function${at}. ${ONLY_WORK}`);
         findRepeatedStep(title, { callee: job.step, hasToken: calls.hasToken });
+        findUnkeptValue(work, { callee: job.step });
         return this.calls.track("step", job.step, () => this.#step(title, work));
       },
       complete: (...statements) => {
@@ -165,6 +171,7 @@ export class JobRun {
           findDroppedJobs(currentJob());
           if (this.#end === null)
             findReturnedStatement(name, this.#statementOfStep ?? result, this.#options.declaredAt);
+          findReturnedError(name, result, this.#options.declaredAt);
           this.calls.findUnawaited();
         } catch (error) {
           calls.findSlip(error);
@@ -258,6 +265,7 @@ export class JobRun {
     if (known["result"] !== null) return JSON.parse(String(known["result"])) as Result;
     const result = (await this.calls.wholeStep(work)) ?? null;
     findEmptiedValue(this.claim.name, title, result);
+    findReturnedError(this.claim.name, result, this.#options.declaredAt);
     // The end of the job has removed its steps, and no attempt follows that could need the result.
     if (this.#end !== null) return (await this.#end.then(() => result)) as Result;
     const text = this.#textOf(title, result);

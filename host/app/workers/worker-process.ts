@@ -8,6 +8,7 @@ import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { ownCompileCache } from "../../../shared/runtime/compile-cache.ts";
 import { SupervisedProcess } from "../../../shared/runtime/supervised-process.ts";
 import { threadUrl } from "../../../shared/runtime/threads/thread-url.ts";
+import { SLIP_KINDS } from "../calls/dropped-jobs.ts";
 import { NOTICES, type WorkerNotice } from "./worker-notices.ts";
 import { type FromAppWorker, type ToAppWorker, type AppWorkerConfig, MAX_QUERIES } from "./worker-messages.ts";
 import { StringDecoder } from "node:string_decoder";
@@ -198,9 +199,7 @@ const NOTICE = new MessageSchema(
       type: Type.Literal("dropped"),
       place: textOrNull,
       reason: Type.String(),
-      kind: Type.Optional(
-        Type.Union([Type.Literal("change"), Type.Literal("repeated"), Type.Literal("unawaited"), Type.Literal("step")]),
-      ),
+      kind: Type.Optional(Type.Enum(SLIP_KINDS)),
     }),
   ]),
 );

@@ -13,12 +13,14 @@ import {
   CHANGE_DROPPED,
   JOB_BUSY,
   JOB_DROPPED,
+  JOB_ERRED,
   JOB_KEYLESS,
   JOB_UNAWAITED,
   JSON_EMPTY,
   KEY_DOUBTFUL,
   OBJECT_IN_TEXT,
   STEP_RENAMED,
+  STEP_UNKEPT,
   VALUE_MISSED,
   VALUES_MISSING,
 } from "../calls/slip-log.ts";
@@ -53,6 +55,8 @@ const SLIPS = {
   unawaited: JOB_UNAWAITED,
   step: STEP_RENAMED,
   empty: JSON_EMPTY,
+  unkept: STEP_UNKEPT,
+  error: JOB_ERRED,
 };
 
 const nothing = (): void => undefined;

@@ -1,6 +1,7 @@
 /**
  * Finds a variable of a handler that would have another value after a takeover. The handler may then run once more, but the function
- * of its write does not: a random value is another one, and what that function sets stays empty. In doubt it finds nothing.
+ * of its write does not: a random value is another one, and what that function sets stays empty. A job and its steps are alike.
+ * In doubt it finds nothing.
  */
 import { aroundCall, behindCall, startOfFunction, withSubstitutions } from "./source-text.ts";
 
@@ -13,6 +14,8 @@ const CALCULATES = /[<>]|\s-\s/;
 /** No client sees that. */
 const LOGGED = /\b(?:console|log|logger)\.\w+\((?:[^()]|\([^()]*\))*\)/g;
 
+const FUNCTION = /(?:=>|\bfunction\b)[^]*/;
+
 /** Returns why the response may be wrong; `null`: it may not. @param place of a call of the pool with a request. */
 export function freshValueAt(place: string): string | null {
   const [before, , call] = aroundCall(place);
@@ -21,13 +24,12 @@ export function freshValueAt(place: string): string | null {
   if (/\breplayed\b/.test(rest)) return null;
   const written = call.slice(call.indexOf(","));
   // The name of the write stands before its function, and the handler makes it each time.
-  const [inside = ""] = /(?:=>|\bfunction\b)[^]*/.exec(written) ?? [];
+  const [inside = ""] = FUNCTION.exec(written) ?? [];
   const start = before.slice(before.lastIndexOf("\n"));
   const declared = [...startOfFunction(place).matchAll(DECLARED)];
   for (const [, name = "", made = ""] of declared) {
-    const used = new RegExp(String.raw`(?:(?<![\w.])|(?<=\.\.\.))${name}\b(?!\s*(?::|=[^=]))`);
-    if (!used.test(rest) && !new RegExp(String.raw`\$\{${name}\b`).test(source)) continue;
-    if (isBoundAnew(name, start, rest)) continue;
+    const used = useOf(name);
+    if (!isUsedIn(name, rest, source) || isBoundAnew(name, start, rest)) continue;
     const cure = `Return \`${name}\` from the function of the write, and answer from \`value\``;
     if (isSetIn(inside, name)) return `${setsText(name)}. ${cure}`;
     if (RANDOM.test(made) && !made.includes("=>") && used.test(written))
@@ -39,6 +41,25 @@ export function freshValueAt(place: string): string | null {
   const field = usedField(inside, withSubstitutions(source), own, /^write\(\s*(\w+)/.exec(call)?.[1]);
   return field === undefined ? null : `${setsText(field)}. Return it from that function, and answer from \`value\``;
 }
+
+/** Returns a variable or field that a step sets for the rest of its job; `null`: none. The next attempt skips that step. */
+export function setByStepAt(place: string): string | null {
+  const [before, , call] = aroundCall(place);
+  const [rest = "", source = ""] = behindCall(place).map((code) => code.replaceAll(LOGGED, ""));
+  const [inside = ""] = FUNCTION.exec(call) ?? [];
+  const start = before.slice(before.lastIndexOf("\n"));
+  const own = [...startOfFunction(place).matchAll(DECLARED)]
+    .map(([, name = ""]) => name)
+    .filter((name) => !isBoundAnew(name, start, rest));
+  const variable = own.find((name) => isSetIn(inside, name) && isUsedIn(name, rest, source));
+  return variable ?? usedField(inside, withSubstitutions(source), [...own, "data"]) ?? null;
+}
+
+const useOf = (name: string): RegExp => new RegExp(String.raw`(?:(?<![\w.])|(?<=\.\.\.))${name}\b(?!\s*(?::|=[^=]))`);
+
+/** `source` has the texts that `code` lacks. */
+const isUsedIn = (name: string, code: string, source: string): boolean =>
+  useOf(name).test(code) || new RegExp(String.raw`\$\{${name}\b`).test(source);
 
 const setsText = (name: string): string =>
   `the function of the write sets \`${name}\`, and a takeover may run the handler again without that function`;

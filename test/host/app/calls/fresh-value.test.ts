@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { freshValueAt } from "../../../../host/app/calls/source/fresh-value.ts";
+import { freshValueAt, setByStepAt } from "../../../../host/app/calls/source/fresh-value.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();
@@ -94,4 +94,18 @@ it("the host names no counter that the name of a write raises", () => {
   const write = 'await pool.write(request, "row" + n++, (db) => insert(db));';
   writeFileSync(file, `app.post("/", async (request) => { let n = 0;\n${write}\nreturn { imported: n };\n});`);
   expect(freshValueAt(`${file}:2:${write.indexOf("write") + 1}`)).toBeNull();
+});
+
+it.each([
+  ["receipt = await charge();", "await complete([sql, `paid ${receipt}`]);", "receipt"],
+  ["sent.push(await mail());", "await complete([sql, sent.length]);", "sent"],
+  ["data.receipt = await charge();", "await complete([sql, data.receipt]);", "data.receipt"],
+  ["receipt = await charge();", "console.log(receipt);", null],
+  ["const receipt = await charge();", "await complete([sql, receipt]);", null],
+  ["return await charge(receipt);", "await complete([sql, receipt, data]);", null],
+])("a step that runs %j before %j sets %s for its job", (work, rest, name) => {
+  const file = join(temporaryFolder(), "job.js");
+  const lines = ["async function run({ step, data }) {", 'let receipt = ""; const sent = [];'];
+  writeFileSync(file, [...lines, `await step("one", async () => { ${work} });`, rest, "}"].join("\n"));
+  expect(setByStepAt(`${file}:3:7`)).toBe(name);
 });

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { WorkerPool } from "../../../../host/app/app-worker.ts";
 import { onDroppedJob } from "../../../../host/app/calls/dropped-jobs.ts";
 import { newJob } from "../../../../host/app/jobs/add-job.ts";
@@ -213,4 +213,15 @@ test.each([
   void run.perform({ run: work }).then(() => (isDone = true));
   await until(() => kept.clock.pass(10).then(() => isDone));
   expect(reasons).toEqual(expected);
+});
+
+test("a step with an argument after its function is named", async () => {
+  const warn = vi.spyOn(process, "emitWarning").mockImplementation(() => undefined);
+  const { kept, run } = attempt(() => undefined);
+  let isDone = false;
+  const call = ["send", () => null, { retries: 5 }] as unknown as [string, () => null];
+  void run.perform({ run: ({ step }) => step(...call) }).then(() => (isDone = true));
+  await until(() => kept.clock.pass(10).then(() => isDone));
+  expect(warn.mock.calls).toEqual([[expect.stringMatching(/^step ignores .* at .*job-run.test.ts:\d/)]]);
+  warn.mockRestore();
 });

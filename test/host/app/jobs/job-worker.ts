@@ -156,6 +156,16 @@ export default runJobs({
   },
   /** Adds another job in the commit that ends it. */
   drops: { run: () => void newJob("count", null) },
+  /** Makes one slip after the other, none of which fails. */
+  misled: {
+    run: async ({ step, pool, id }) => {
+      let receipt = "";
+      await step("charge", () => void (receipt = "r-1"));
+      await step("download", () => new Response("hello").arrayBuffer());
+      const { value: rows } = await pool.write(`claim ${id}`, "delete from effect where 0 returning rowid");
+      return rows.length === 0 ? null : new Error(receipt);
+    },
+  },
   chain: { run: ({ data, complete }) => complete(newJob("count", null, { key: String(data) })) },
   /** Runs so rarely that no test sees it. */
   leap: { run: ({ id, complete }) => complete(effect(id)), every: "0 2 29 2 *", zone: "Europe/Berlin" },

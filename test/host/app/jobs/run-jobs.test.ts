@@ -1,6 +1,7 @@
 /** Jobs in real worker processes, on a pool without failover. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { JOB_ERRED, JSON_EMPTY, STEP_UNKEPT, VALUE_MISSED } from "../../../../host/app/calls/slip-log.ts";
 import { until } from "../../../until.ts";
 import { add, ask, effects, ended, errors, jobs, restart, useJobService } from "./job-service.ts";
 
@@ -119,6 +120,19 @@ test("the log names a statement of newJob that a job drops, and none that it use
   const place = `job-worker.ts:${lines.findIndex((line) => line.includes("drops:")) + 1}:`;
   expect(dropped()).toMatchObject([
     { place: expect.stringContaining(place), reason: expect.stringMatching(/complete$/) },
+  ]);
+});
+
+test("the log of the host names each slip of a job that would silently give wrong data", async () => {
+  const before = errors.length;
+  await add("misled");
+  await until(() => errors.some(({ msg }) => msg === JOB_ERRED));
+  const named = (msg: string, part: string) => ({ msg, reason: expect.stringContaining(part) });
+  expect(errors.slice(before)).toMatchObject([
+    { ...named(STEP_UNKEPT, "`receipt`"), place: expect.stringContaining("job-worker.ts:") },
+    named(JSON_EMPTY, "step download of job misled has returned an ArrayBuffer"),
+    named(VALUE_MISSED, "{ value: [rows] }"),
+    named(JOB_ERRED, "Throw it"),
   ]);
 });
 
