@@ -78,10 +78,11 @@ export function requireApp({ file, pools }: Config, app: string | undefined): vo
   const wanted = app !== undefined && isAppPath(app) ? resolve(app) : app;
   if (wanted === undefined || pools.some((pool) => pool.app === wanted)) return;
   const found = [...new Set(pools.map((pool) => (pool.run === null ? pool.app : "a server")))].join(", ");
+  const line = (id: string): string => `pools: [{ id: ${id}, app: ${JSON.stringify(wanted)} }]`;
   // A pool that has begun with `spaces` refuses every other application.
   const correct =
     found === "spaces" || found === "a server"
-      ? `to leave the data of ${found} behind, write pools: [{ id: app, app: ${JSON.stringify(wanted)} }] there. If you have imported this application's data, keep the id of that pool`
+      ? `if this application has made the data here, or you have imported them, write ${line(pools[0]?.id ?? "main")} there. If ${found} has made them, leave them behind with ${line("app")}`
       : "correct `app` there if it is wrong";
   const reason = `${file} runs ${found}, not ${wanted}: ${correct}. Otherwise make a cluster in another folder, or give the application a pool of its own in this file`;
   throw new HotspareError("HS_USAGE", { reason });

@@ -259,6 +259,15 @@ describe("the command init", () => {
     });
   });
 
+  it("first offers the line that keeps the data, where the configuration has lost its application", async () => {
+    const { file } = cluster();
+    const app = join(folder, "app.ts");
+    writeFileSync(app, "");
+    await hotspare(["init", "--yes", "--config", file]);
+    const { err } = await hotspare(["init", "--yes", "--config", file, "--app", app]);
+    expect(err).toMatch(/has made the data here.* \[\{ id: main, app: .* leave them behind with pools: \[\{ id: app,/);
+  });
+
   it("warns where it makes a new secret for a cluster that exists", async () => {
     const { file, secret } = cluster();
     await hotspare(["init", "--yes", "--config", file]);
