@@ -125,7 +125,7 @@ export function findReturnedStatement(name: string, result: unknown, declaredAt:
 
 /** Call it with the result of a job, and with that of each step. */
 export function findReturnedError(name: string, result: unknown, declaredAt: string | null = null): void {
-  if (!Error.isError(result)) return;
+  if (!(result instanceof Error)) return;
   const reason = `job ${name} has returned it, at its end or from a step. Throw it, so that the job runs again`;
   tellOnce({ place: declaredAt && placeOfProperty(declaredAt, name), reason, kind: "error" }, `${name} error`);
 }
