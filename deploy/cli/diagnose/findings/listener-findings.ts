@@ -293,7 +293,7 @@ function late(id: string, { at, unit, isUp, isEntering, health }: LateNode, mach
     );
   return found(
     "its process is stopped, hangs or is on an overloaded machine",
-    `run hotspare doctor as root on its machine, which tells them apart. Continue a stopped process with systemctl kill --signal=SIGCONT ${unit}, or kill -CONT with its process id. ${again}`,
+    `run hotspare doctor as root on its machine, which tells them apart. If it answers there, the network may drop large packets (MTU). Continue a stopped process with systemctl kill --signal=SIGCONT ${unit}, or kill -CONT with its process id. ${again}`,
   );
 }
 
