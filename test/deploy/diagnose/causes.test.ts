@@ -574,6 +574,18 @@ test("the cure for an old application names an edited entry first, if that keeps
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(/^first repair the newer .*`replaces`/);
 });
 
+test.each([
+  ["failing", true],
+  ["serving", false],
+])("the cure for an old application waits for a pool that is %s with the newer one: %s", (state, waits) => {
+  const unfit = "The pool's state contains the schema entry b, which this application does not know";
+  const hosts = [primary, { ...standby, report: report({}, { unfit }) }];
+  const findings = diagnose(facts({ hosts, status: { ...status, pools: [{ ...status.pools[0]!, state }] } }));
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend?.startsWith("first correct why pool main")).toBe(
+    waits,
+  );
+});
+
 test("an old host needs only the application of the primary, although a third host has an earlier text of the entry", () => {
   const unfit = "The pool's state contains the schema entry b, which this application does not know";
   const edited = "Cannot apply the schema entry b: its text was changed after it ran";

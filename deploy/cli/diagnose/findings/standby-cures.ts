@@ -170,6 +170,13 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
       ? `first correct why an entry fails in pool ${waiting.pool}, which only the old application can serve until then. Afterwards ${MOVE_THEN_UPDATE}`
       : `give this host the application of ${corrected}, which suits pool ${waiting.pool} too, and restart it`;
   }
+  const failing = facts.status.pools.find(({ state }) => state === "failing");
+  if (
+    known?.unfit === ENTRY_UNKNOWN &&
+    failing !== undefined &&
+    pools.some((one) => one.id === failing.id && one.app === app)
+  )
+    return `first correct why pool ${failing.id} fails, because the newer application may be the cause. Afterwards ${known.mend}`;
   const later = known?.unfit === TEXT_CHANGED && isServed ? STILL_OLD : "";
   if (known !== undefined) return `${(isShared ? known.shared : undefined) ?? known.mend}${later}`;
   if (!unfit.includes("the vault")) return PAUSED.test(unfit) ? TRIES_AGAIN : OTHER_CURE;
