@@ -99,7 +99,7 @@ export function checkPlace<Place extends FilePlace & { readonly type: string }>(
 function checkText(what: string, text: unknown, most: number): void {
   if (typeof text !== "string") {
     const found = text === null || text === undefined ? String(text) : `a value of type ${typeof text}`;
-    throw new TypeError(`The ${what} of a file must be a text, and is ${found}`);
+    throw new TypeError(`The ${what.replace("file ", "")} of a file must be a text, and is ${found}`);
   }
   if (text !== "" && text.isWellFormed() && !text.includes("\0") && Buffer.byteLength(text) <= most) return;
   const accepted = `1 to ${most} bytes of well-formed text without NUL`;
