@@ -11,7 +11,7 @@ import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
 const RELATIVE_IMPORT = /\b(?:from|import|require)\s*\(?\s*["'](\.\.?\/[^"'\n]*)["']/g;
 /** Other files, such as JSON, often have the settings of one machine. */
 const CODE = /\.[cm]?[jt]s$/;
-const MAX_FILES = 200;
+export const MAX_FILES = 200;
 const HASH_LETTERS = 8;
 /** So often the files are looked at. */
 const LOOK_MS = 5000;
@@ -101,7 +101,7 @@ function hashFiles(entries: readonly string[]): HashedFiles {
 const isEmpty = (file: string): boolean => changeOf(file).endsWith(" 0");
 
 /** `null`: there is no such file, as for an import in a comment. */
-function resolveFrom(file: string, path: string): string | null {
+export function resolveFrom(file: string, path: string): string | null {
   try {
     return createRequire(file).resolve(path);
   } catch {

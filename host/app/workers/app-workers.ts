@@ -12,6 +12,7 @@ import type { WorkerWritten } from "../app-worker.ts";
 import type { Pool } from "../pool.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 import { lsn } from "../../../shared/position.ts";
+import { missingPackageOf } from "../modules/missing-package.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import { handleWorkerCall } from "./handle-worker-call.ts";
 import { WorkerTexts } from "./worker-texts.ts";
@@ -46,6 +47,8 @@ export interface AppWorkersOptions extends Pick<WorkersConfig, "count" | "on"> {
 
 /** A report with a longer text would be rejected. */
 const MAX_PROBLEM_LETTERS = 1000;
+/** So often a missing package is looked for again. */
+const LOOK_MS = 5000;
 
 export class AppWorkers {
   readonly #options: AppWorkersOptions;
@@ -55,6 +58,7 @@ export class AppWorkers {
   /** LSN of the last write of a worker. */
   #writtenLsn = 0;
   #hasModule = false;
+  #packages: { readonly missing: string | null; readonly lookMs: number } = { missing: null, lookMs: -Infinity };
 
   constructor(options: AppWorkersOptions) {
     this.#options = options;
@@ -72,10 +76,23 @@ export class AppWorkers {
     // A standby starts no worker, so nobody would miss the file before a takeover.
     this.#hasModule ||= mayRead(module);
     const problem = this.#slots.find((slot) => slot.problem !== null)?.problem ?? undefined;
-    if (problem === undefined && this.#hasModule) return null;
+    if (problem === undefined && this.#hasModule) return this.#packageProblem();
     const missing = `is missing on this machine${existsSync(module) ? " for the user of the host, who may not read it" : ""}`;
     const text = problem === undefined ? missing : `ends again and again: ${problem}`;
     return `the worker ${module} ${text}`.slice(0, MAX_PROBLEM_LETTERS);
+  }
+
+  /** A worker that starts says it better. Once all packages were there, nobody looks again. */
+  #packageProblem(): string | null {
+    const { module, clock } = this.#options;
+    if (this.running > 0) return null;
+    if (clock.monotonicMs() >= this.#packages.lookMs) {
+      const missing = missingPackageOf(module);
+      this.#packages = { missing, lookMs: missing === null ? Infinity : clock.monotonicMs() + LOOK_MS };
+    }
+    const { missing } = this.#packages;
+    const text = `the worker ${module} needs the package ${missing}, which is missing on this machine`;
+    return missing === null ? null : text.slice(0, MAX_PROBLEM_LETTERS);
   }
 
   /** The workers whose process runs. */

@@ -586,6 +586,13 @@ test.each([
   );
 });
 
+test("a standby that lacks a package of the worker needs that package, and no other file", () => {
+  const workerProblem = "the worker /opt/jobs.js needs the package mailer, which is missing on this machine";
+  const hosts = [primary, { ...standby, report: report({ host: standby.host.id }, { workerProblem }) }];
+  const found = diagnose(facts({ hosts })).find(({ text }) => text.includes(workerProblem));
+  expect(found?.mend).toContain(`install the packages of the application on the machine of ${standby.host.id}`);
+});
+
 test("an old host needs only the application of the primary, although a third host has an earlier text of the entry", () => {
   const unfit = "The pool's state contains the schema entry b, which this application does not know";
   const edited = "Cannot apply the schema entry b: its text was changed after it ran";

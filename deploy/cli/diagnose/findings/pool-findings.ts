@@ -94,6 +94,14 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
           `copy the program to the machine of ${host}, where the user of the host can read it`,
         ),
       ];
+    if (/ needs the package \S+, which is missing/.test(workerProblem))
+      return [
+        lastingError(
+          SUBJECT,
+          text,
+          `install the packages of the application on the machine of ${host}, as on the others`,
+        ),
+      ];
     if (workerProblem.startsWith(NOT_LOADED))
       return [warning(SUBJECT, text, "let `run` start Node.js directly, or remove start: loaded")];
     // A worker calls the primary, which rejects a message of another time.

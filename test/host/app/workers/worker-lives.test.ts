@@ -1,4 +1,6 @@
 /** When worker processes are started, informed, stopped and killed, tested without real processes. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { beforeEach, describe, expect, it } from "vitest";
 import { AppPool } from "../../../../host/app/app-pool.ts";
 import { AppWorkers, type AppWorkersOptions } from "../../../../host/app/workers/app-workers.ts";
@@ -6,6 +8,7 @@ import type { FromAppWorker, ToAppWorker } from "../../../../host/app/workers/wo
 import type { AppWorkerProcess, AppWorkerProcessOptions } from "../../../../host/app/workers/worker-process.ts";
 import type { Operation } from "../../../../shared/formats/journal/record.ts";
 import { FakePoolAccess, silent } from "../http/fake-pool-access.ts";
+import { temporaryFolder } from "../../../shared/config/example-config.ts";
 import { HandClock } from "../../replica/hand-clock.ts";
 
 class FakeProcess implements AppWorkerProcess {
@@ -164,6 +167,17 @@ describe("a worker that ends by itself", () => {
   it("is reported as missing before it would start, as on a standby that lacks its file", () => {
     const module = `${import.meta.filename}.missing`;
     expect(workers({ module }).problem).toBe(`the worker ${module} is missing on this machine`);
+  });
+
+  it("is reported on a standby that lacks one of its packages, until somebody installs that", async () => {
+    const folder = temporaryFolder();
+    writeFileSync(join(folder, "jobs.js"), 'import "mailer";');
+    const standby = workers({ module: join(folder, "jobs.js") });
+    expect(standby.problem).toContain("needs the package mailer");
+    mkdirSync(join(folder, "node_modules/mailer"), { recursive: true });
+    writeFileSync(join(folder, "node_modules/mailer/package.json"), "{}");
+    await clock.pass(5000);
+    expect(standby.problem).toBeNull();
   });
 
   it.runIf(process.platform === "linux")("is reported as unreadable if the host may not read its file", () => {
