@@ -10,6 +10,7 @@ import {
   fieldOfAwaited,
   isTested,
   sourceAt,
+  strayFieldOfRun,
   withSubstitutions,
 } from "./source-text.ts";
 
@@ -41,6 +42,12 @@ const lacksReturn = (call: string): string =>
 export function missedInWrite(place: string, value: unknown, source = ""): MissedValue | null {
   const { lines, name, fields } = takenAt(place);
   if (value === null && fields.includes("value") && dropsRows(source)) return { place, reason: lacksReturn("write") };
+  const stray = strayFieldOfRun(source);
+  if (stray !== null)
+    return {
+      place,
+      reason: `the result of run() has no \`${stray}\`. End the statement with \`returning\`, and call get()`,
+    };
   const isOfValue = (field = ""): boolean => !OF_RESULT.has(field) && Object.hasOwn(Object(value) as object, field);
   const inValue = (field: string): string => `\`${field}\` is in its \`value\`. ${TAKE_VALUE}`;
   const taken = fields.find(isOfValue);

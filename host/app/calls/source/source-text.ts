@@ -39,6 +39,17 @@ const LAST_QUERY = /[{;}]\s*\w+\s*\.prepare\([^()]*\)\s*\.(?:all|get)\((?:[^()]|
 /** Returns whether the text of a function ends with a query whose rows it drops. */
 export const dropsRows = (source: string): boolean => LAST_QUERY.test(source.replaceAll(TEXT_OR_COMMENT, " "));
 
+const RUN = String.raw`\w+\s*\.prepare\([^()]*\)\s*\.run\((?:[^()]|\([^()]*\))*\)`;
+const FIELD_OF_RUN = new RegExp(String.raw`${RUN}[?!]?\.(\w+)|\{\s*(\w+)[^{}]*\}\s*=\s*${RUN}\s*[;}]`, "g");
+
+/** Returns a field that the text of a function takes from the result of `run()`, which lacks it; `null`: none. */
+export const strayFieldOfRun = (source: string): string | null =>
+  source
+    .replaceAll(TEXT_OR_COMMENT, " ")
+    .matchAll(FIELD_OF_RUN)
+    .map(([, field, listed]) => field ?? listed ?? "")
+    .find((field) => field !== "changes" && field !== "lastInsertRowid") ?? null;
+
 /** Returns the file of a place with spaces for its texts and comments, and where the place is in it. */
 function codeAt(place: string): { readonly bare: string; readonly at: number } {
   const [, line, column] = /:(\d+):(\d+)$/.exec(place)?.map(Number) ?? [];

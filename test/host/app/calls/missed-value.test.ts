@@ -92,6 +92,19 @@ it.each([
   expect(missedInWrittenLists(`${file}:1:${start.length + 1}`, [[{ id: 1 }]]) !== null).toBe(isNamed);
 });
 
+it.each([
+  ['(db) => db.prepare("insert into t values (?) returning id").run(f(x)).id', true],
+  ["(db) => { const { id } = db.prepare(INSERT).run(x); return id; }", true],
+  ["(db) => db.prepare(INSERT).run(x).lastInsertRowid", false],
+  ["(db) => { const { changes: count } = db.prepare(INSERT).run(x); return count; }", false],
+  ["(db) => db.prepare(INSERT).get(x).id", false],
+  ["(db) => storage.run(x, load).id", false],
+])("the host names the function %s of a write: %s", (source, isNamed) => {
+  const file = join(folder, `route-${(files += 1)}.js`);
+  writeFileSync(file, "const { value } = await pool.write(request, insert);");
+  expect(missedInWrite(`${file}:1:30`, null, source)?.reason.includes("run() has no `id`") ?? false).toBe(isNamed);
+});
+
 it("a route may take a column named value from an empty object that stands for a missing row", () => {
   const file = join(folder, "no-row.js");
   writeFileSync(file, "const { value } = await pool.read(request, one);");
