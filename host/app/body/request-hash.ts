@@ -33,7 +33,8 @@ export class RequestHash {
   digest(): Sha256 {
     if (!this.#complete) {
       throw new HotspareError("HS_WRITE_MISUSE", {
-        reason: "the request's body must be read to its end before the write, with all parts of a form",
+        reason:
+          "the request's body must be read to its end before the write. Is an `await` missing before what reads it, such as pool.files.store? Of a form, read all parts",
       });
     }
     this.#digest ??= this.#hash.digest("hex") as Sha256;

@@ -407,6 +407,11 @@ export default (async (app, options) => {
     await pool.files.store("x", { maxSize: 0 } as never);
     return await pool.read(request, (db) => pool.files.list(db, "none", { prefix: "z" } as never));
   });
+  app.addContentTypeParser("image/x-unread", (_request, _body, done) => done(null));
+  app.post("/unawaited-store", async (request) => {
+    void pool.files.store(request.raw);
+    return await pool.write(request, () => null);
+  });
   app.post("/answer-inside", async (request, reply) => {
     await pool.write(request, (db) => {
       db.prepare(INSERT).run("answered");

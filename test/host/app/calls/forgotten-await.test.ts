@@ -578,6 +578,13 @@ it("options that the files do not know are named with their lines, once", async 
   ]);
 });
 
+it("a write before the body was stored asks for the missing await", async () => {
+  const headers = { "content-type": "image/x-unread", "idempotency-key": "unread" };
+  const answer = await fetch(`${careless.address}/unawaited-store`, { method: "POST", headers, body: "picture" });
+  expect(answer.status).toBe(500);
+  await until(() => logged.some(({ err }) => err?.message.includes("Is an `await` missing before what reads it")));
+});
+
 it("the query of a request serves as named values", async () => {
   expect(await (await fetch(`${careless.address}/named?name=ann`)).json()).toEqual({ name: "ann" });
 });
