@@ -9,7 +9,7 @@ import { dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify, types } from "node:util";
 import { HotspareError, isHotspareError } from "../../shared/errors.ts";
-import { nearestPlace, withLongStacks } from "../../shared/runtime/application-place.ts";
+import { callerOfExit, withLongStacks } from "../../shared/runtime/application-place.ts";
 import { wasAskedToStop } from "../../shared/runtime/stop-signal.ts";
 import { sleep, type Clock } from "../../shared/clock.ts";
 import { appFailure, MAY_PASS } from "../app/app-failure.ts";
@@ -72,7 +72,7 @@ export async function loadApp(name: string, folder: string): Promise<LoadedApp> 
 
 /** `process.exit` calls this at once, so the stack leads to the application. The log may not be written any more. */
 function tellOfExit(): void {
-  const place = withLongStacks(() => nearestPlace(new Error("exit")));
+  const place = withLongStacks(() => callerOfExit(new Error("exit")));
   const advice = wasAskedToStop() ? DURING_STOP : "";
   try {
     if (place !== null) writeSync(2, `hotspare: the application has called process.exit at ${place}${advice}\n`);

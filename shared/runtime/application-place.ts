@@ -26,6 +26,12 @@ export function placeInApplication(error: unknown): string | null {
   return null;
 }
 
+/** For an error of a listener of `exit`. `null` also if Hotspare has ended the thread, during a call of the application. */
+export function callerOfExit(error: unknown): string | null {
+  const stack = stackOf(error);
+  return placeInApplication({ stack: stack.slice(stack.lastIndexOf("(node:internal/process/per_thread:") + 1) });
+}
+
 /**
  * Takes the frames of `call` out of its errors: the first frame decides whether a crash is blamed on Hotspare. Each function
  * that takes the place of one of Fastify or Node.js needs this.
