@@ -184,7 +184,7 @@ function jobs(facts: DoctorFacts): readonly FindingLine[] {
 
 /** A thread waits for each write to its copy of the state. */
 function stallCure(host: string, pools: readonly PoolReport[]): string {
-  const ofApplication = `find long statements or loops in the application. The log of ${host} names the route and line of a loop that lasts`;
+  const ofApplication = `find long statements or loops in the application. The log of ${host} names the route and line of a loop that lasts, and says if another program locks the state`;
   return pools.length > 1 && pools.every((entry) => hangProblemOf(entry, STALLED_MS) !== null)
     ? `see in dmesg whether the disk of that machine hangs, because all its pools stand still. If it does not, ${ofApplication}`
     : `${ofApplication}. If it names none, the disk of that machine may hang: see dmesg`;
