@@ -94,7 +94,12 @@ async function copy({ source, copied, beat, pool, temporary }: MakeCheckpointOpt
 function requireDiskSpace(source: DatabaseSync, pool: PoolId, folder: string): void {
   const { bytes } =
     source.prepare("select page_count * page_size as bytes from pragma_page_count, pragma_page_size").get() ?? {};
-  const { bsize, bavail } = statfsSync(folder);
+  const { bsize, bavail, files, ffree } = statfsSync(folder);
+  if (files > 0 && ffree === 0)
+    throw new HotspareError("HS_CHECKPOINT_FAILED", {
+      pool,
+      reason: `the disk of ${folder} has no free inode (df -i)`,
+    });
   const wantedBytes = 2 * Number(bytes) + RESERVE_BYTES;
   if (bsize * bavail >= wantedBytes) return;
   const reason = `${folder} has ${bsize * bavail} bytes free, ${wantedBytes} are needed`;

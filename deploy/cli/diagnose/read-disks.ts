@@ -3,10 +3,12 @@ import { stat, statfs } from "node:fs/promises";
 import type { Clock } from "../../../shared/clock.ts";
 import type { Config, VaultMember } from "../../../shared/config/settings/config.ts";
 import { accessProblem, userOf, type User } from "../../../shared/vault/access-problem.ts";
+import { MIN_FREE } from "../../../shared/vault/vault.ts";
 import { withTimeout } from "../../../shared/deadline.ts";
 import type { DiskFacts, MachineFacts } from "./findings/evidence/facts.ts";
 
 const PATIENCE_MS = 2000;
+const UNMEASURED = { freeBytes: Number.POSITIVE_INFINITY, fewInodes: undefined };
 
 /** Leaves out folders that cannot be read: a host that has not started yet has none. Never throws. */
 export async function readDisks(
@@ -22,21 +24,19 @@ export async function readDisks(
     return uid === undefined ? null : userOf(uid);
   };
   const read = async (host: string, folder: string): Promise<readonly DiskFacts[]> => {
-    const freeBytes = await freeBytesOf(folder);
-    return [
-      { host, folder, freeBytes, denied: accessProblem(folder, { user: userFor(host), who: `${host} runs as` }) },
-    ];
+    const room = await roomOf(folder);
+    return [{ host, folder, ...room, denied: accessProblem(folder, { user: userFor(host), who: `${host} runs as` }) }];
   };
   // A standby touches the folder of a server only when it takes over.
   const readServer = async (host: string, hostData: string, { id: pool, data }: Config["pools"][number]) => {
     if (data === null) return [];
     const isSameDisk = (await stat(data)).dev === (await stat(hostData)).dev;
     const disks = await read(host, data);
-    return disks.map((disk) => ({ ...disk, pool, ...(isSameDisk && { freeBytes: Number.POSITIVE_INFINITY }) }));
+    return disks.map((disk) => ({ ...disk, pool, ...(isSameDisk && UNMEASURED) }));
   };
   // A member reports its room itself.
   const readMember = async ({ id, folder }: VaultMember): Promise<readonly DiskFacts[]> =>
-    (await read(id, folder)).map((disk) => ({ ...disk, isOfMember: true, freeBytes: Number.POSITIVE_INFINITY }));
+    (await read(id, folder)).map((disk) => ({ ...disk, isOfMember: true, ...UNMEASURED }));
   const isOwn = ({ id }: { readonly id: string }): boolean => own.has(id);
   const found = [
     ...hosts
@@ -48,12 +48,13 @@ export async function readDisks(
 }
 
 /** The command may run as the user of the nodes. A folder above that is closed to them is then closed to it, too. */
-async function freeBytesOf(folder: string): Promise<number> {
+async function roomOf(folder: string): Promise<Pick<DiskFacts, "freeBytes" | "fewInodes">> {
   try {
-    const { bavail, bsize } = await statfs(folder);
-    return bavail * bsize;
+    const { bavail, bsize, files, ffree } = await statfs(folder);
+    // Some file systems do not count their inodes.
+    return { freeBytes: bavail * bsize, ...(files > 0 && ffree < MIN_FREE.freeInodes && { fewInodes: ffree }) };
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EACCES") return Number.POSITIVE_INFINITY;
+    if ((error as NodeJS.ErrnoException).code === "EACCES") return UNMEASURED;
     throw error;
   }
 }

@@ -11,10 +11,9 @@ import { STILL_ROUTED, strandedText } from "../../../proxy/status/findings/addre
 import { HotspareError, isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import { clusterStatus, isAsWanted, NO_GOSSIP, untrustedHost, type ClusterStatus } from "../cluster/cluster-status.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
-import { formatBytes } from "../terminal/format-bytes.ts";
 import { openCommandNetworks } from "../cluster/command-networks.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
-import { fullDisks } from "./findings/disk-findings.ts";
+import { fullDisks, leftText } from "./findings/disk-findings.ts";
 import type { DiskFacts } from "./findings/evidence/facts.ts";
 import { lostPools } from "./lost-pools.ts";
 import { readMachine } from "./own-processes.ts";
@@ -88,8 +87,7 @@ async function run(config: Config, { watch, json }: StatusOptions, context: Comm
 /** A host that ended because of its disk cannot say so itself. */
 function withDisks(status: ClusterStatus, disks: readonly DiskFacts[]): ClusterStatus {
   const full = fullDisks(disks);
-  const textOf = ({ folder, freeBytes }: DiskFacts): string =>
-    `the disk of ${folder} is full: ${formatBytes(freeBytes)} free`;
+  const textOf = (disk: DiskFacts): string => `the disk of ${disk.folder} is full: ${leftText(disk)}`;
   const hosts = status.hosts.map((host) => {
     const denied =
       host.health !== "up"

@@ -1065,3 +1065,10 @@ test("the doctor says to renew all expired certificates at once, although it lea
   const [first] = diagnose(facts({ tls: [own] }));
   expect(first?.mend).toContain("If the certificates of other machines have expired, too, renew all at once");
 });
+
+test("the doctor calls the disk of a host full that has bytes, but no inodes", () => {
+  const disks = [{ host: "host-a", folder: "/data", freeBytes: 1024 ** 4, fewInodes: 0, denied: null }];
+  expect(diagnose(facts({ disks })).map(({ text }) => text)).toContain(
+    "the disk of host-a is full: 0 inodes free (df -i)",
+  );
+});

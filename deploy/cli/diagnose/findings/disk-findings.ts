@@ -13,7 +13,13 @@ const HANGS_MS = 3000;
 const OF_UNIT = /^\/(?:var\/lib|mnt)\/hotspare(?:\/|$)/;
 
 export const fullDisks = (disks: readonly DiskFacts[]): readonly DiskFacts[] =>
-  disks.filter(({ freeBytes }) => freeBytes < MIN_BYTES);
+  disks.filter(({ freeBytes, fewInodes }) => freeBytes < MIN_BYTES || fewInodes !== undefined);
+
+/** What a full disk has left of what it lacks. */
+export const leftText = ({ freeBytes, fewInodes }: DiskFacts): string =>
+  freeBytes < MIN_BYTES || fewInodes === undefined
+    ? `${formatBytes(freeBytes)} free`
+    : `${fewInodes} inodes free (df -i)`;
 
 export const diskFindings = ({ config, disks, hosts, members }: DoctorFacts): readonly FindingLine[] => [
   ...disks.flatMap(({ host, folder, freeBytes, denied, pool, isOfMember }) => {
@@ -38,12 +44,12 @@ export const diskFindings = ({ config, disks, hosts, members }: DoctorFacts): re
       ),
     ];
   }),
-  ...fullDisks(disks).map(({ host, folder, freeBytes }) =>
+  ...fullDisks(disks).map((disk) =>
     passingError(
       "space",
-      `the disk of ${host} is full: ${formatBytes(freeBytes)} free`,
-      `make room on the disk of ${folder}; the host then goes on by itself`,
-      { states: [trouble.disk(host)] },
+      `the disk of ${disk.host} is full: ${leftText(disk)}`,
+      `make room on the disk of ${disk.folder}; the host then goes on by itself`,
+      { states: [trouble.disk(disk.host)] },
     ),
   ),
   ...hosts.flatMap((one) => hangingDisk(one, members)),

@@ -71,6 +71,8 @@ export interface DiskFacts {
   readonly host: string;
   readonly folder: string;
   readonly freeBytes: number;
+  /** How many files it can still hold, if these are too few. */
+  readonly fewInodes?: number | undefined;
   /** Why the user of the host may not use the folder, and the cure; `null`: it may, or nobody knows the user. */
   readonly denied: string | null;
 }
