@@ -139,7 +139,11 @@ function poolView(seen: SeenPool, heard: Heard) {
   const own = reports.find(({ host }) => host === primary);
   const entering = primary === null ? enteringText(reports) : null;
   const problem = writeProblem(seen, heard) ?? fenceProblem(seen, reports);
-  const standbys = reports.filter(({ host, role }) => host !== primary && role === "standby");
+  // A host that rejects this proxy stays suspect for ever, and its last report would stand still.
+  const unheard = heard.hosts.filter((host) => host.reason === "rejected" && !isCurrent(host)).map((host) => host.id);
+  const standbys = reports.filter(
+    ({ host, role }) => host !== primary && role === "standby" && !unheard.includes(host),
+  );
   const broken = own === undefined ? null : (brokenProgram(own) ?? hopelessStart(own, standbys) ?? longStart(own));
   const decided = poolDecisions(heard.decisions);
   return {

@@ -483,6 +483,13 @@ describe("the status page begins with", () => {
     expect(JSON.stringify(finding)).not.toMatch(/replace the/i);
   });
 
+  test("no slot of a standby that rejects this proxy, because its last report stands still", () => {
+    const standbysOf = (world: World) => statusOf(world).pools[0]?.standbys.map(({ host }) => host);
+    expect(standbysOf(followed())).toEqual([B, C]);
+    expect(standbysOf(followed().after(60_000).failed(C, "rejected"))).not.toContain(C);
+    expect(standbysOf(followed().failed(C, "rejected"))).toContain(B);
+  });
+
   test("the secret as a cause if hosts reject the messages of this proxy", () => {
     const status = statusOf(followed());
     const pools = status.pools.map((pool) => ({ ...pool, state: "waiting" as const, primary: null }));
