@@ -432,7 +432,7 @@ it("an application may answer unknown routes itself", async () => {
 it("wrong values for files are named", async () => {
   expect(await (await fetch(`${careless.address}/wrong-files`, { method: "POST" })).json()).toEqual([
     expect.stringContaining("a file must be a stream"),
-    expect.stringContaining("file path of a file must be a text"),
+    expect.stringContaining("The path of a file must be a text"),
     expect.stringContaining("what pool.files.store has returned"),
   ]);
 });
