@@ -1,5 +1,5 @@
 /**
- * Keeps a host alive after a typo in a callback, and after other errors in the callbacks of a request, which would end one host after the other. An error that an
+ * Keeps a host alive after a typo or a wrong path in a callback, and after other errors in the callbacks of a request, which would end one host after the other. An error that an
  * application throws on purpose in a timer, or outside a request, still ends the process, because programs rely on that.
  */
 import type { EventEmitter } from "node:events";
@@ -91,7 +91,8 @@ function isSlip(error: NodeJS.ErrnoException, { isRequest }: SlipHearer): boolea
   if (isRefusedInOwnCallback(error)) return true;
   // The stack shows that the error has cut no function of Hotspare short.
   const isApart = isOfOwnCallback(error) || isOfOwnTick(error) || isOfOthersAlone(error);
-  if (isApart && isTypo(error) && placeInApplication(error) !== null) return true;
+  const isOfCode = isTypo(error) || (error.syscall !== undefined && OF_PATH.test(systemCodeOf(error)));
+  if (isApart && isOfCode && placeInApplication(error) !== null) return true;
   return isRequest && failsOnlyRequest(error, isApart);
 }
 

@@ -19,6 +19,7 @@ async function sweep(): Promise<void> {
 setInterval(() => {
   if (isNext("typo")) seen.key();
   if (isNext("throw")) throw new Error("no connection");
+  if (isNext("path")) process.getBuiltinModule("node:fs").readFileSync("no-prices.json");
   void sweep();
 }, 10).unref();
 

@@ -10,6 +10,7 @@ const { logged, errors, post, start } = careless;
 it.each([
   ["typo", 20],
   ["async-typo", 15],
+  ["path", 22],
 ])("a host survives a %s in a timer of the module, and the log has its line", async (mistake, line) => {
   await post(`/${mistake}`);
   await until(() => logged.some(({ err }) => err !== undefined) || careless.host.exitCode !== null);
