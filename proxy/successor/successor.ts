@@ -25,7 +25,7 @@ export interface SuccessorOptions {
   readonly withdraw: () => Promise<void>;
   /** Does so again. */
   readonly resume: () => Promise<void>;
-  /** Called when no new process has come about, and this one goes on. */
+  /** Called when the reload has failed, and this process goes on. */
   readonly onStay: (reason: string) => void;
   /** Called if the new process ends after it has served, while this one still runs. */
   readonly onEnd: () => void;

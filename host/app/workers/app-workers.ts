@@ -47,7 +47,7 @@ export interface AppWorkersOptions extends Pick<WorkersConfig, "count" | "on"> {
 
 /** A report with a longer text would be rejected. */
 const MAX_PROBLEM_LETTERS = 1000;
-/** So often a missing package is looked for again. */
+/** The host looks for a missing package again after this time. */
 const LOOK_MS = 5000;
 
 export class AppWorkers {
@@ -82,7 +82,7 @@ export class AppWorkers {
     return `the worker ${module} ${text}`.slice(0, MAX_PROBLEM_LETTERS);
   }
 
-  /** A worker that starts says it better. Once all packages were there, nobody looks again. */
+  /** The host checks only while no worker runs, because a worker reports its own error. It stops once it has found all packages. */
   #packageProblem(): string | null {
     const { module, clock } = this.#options;
     if (this.running > 0) return null;

@@ -92,8 +92,8 @@ export class WorkerClient implements WorkerPool {
   async write(key: string | null, ...queries: readonly Query[]): Promise<WorkerWritten> {
     if (Array.isArray(key) || (typeof key === "string" && (queries.length === 0 ? /\s/ : CHANGES_ROWS).test(key)))
       throw misuse("the first argument must be a key or null, as in pool.write(null, sql)");
-    // The line of the application is on the stack only now.
     const sql = this.#unexamined(queries);
+    // The line of the application is on the stack only now.
     const trace = typeof key === "string" || sql !== null ? withLongStacks(() => new Error("write")) : null;
     const written = await this.#call<WorkerWritten>({ type: "write", key, queries });
     if (sql !== null) this.#lookForMisreading(sql, nearestPlace(trace), written.value, missedInWrittenLists);

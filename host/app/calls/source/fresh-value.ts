@@ -1,6 +1,6 @@
 /**
  * Finds a variable of a handler that would have another value after a takeover. The handler may then run once more, but the function
- * of its write does not: a random value is another one, and what that function sets stays empty. A job and its steps are alike.
+ * of its write does not: a random value is another one, and what that function sets stays empty. The same holds for a step of a job.
  * In doubt it finds nothing.
  */
 import { aroundCall, behindCall, startOfFunction, withSubstitutions } from "./source-text.ts";
