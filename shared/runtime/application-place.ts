@@ -5,6 +5,9 @@ import { getSystemErrorMap } from "node:util";
 
 /** The checkout, or the folder of the bundle. */
 const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), "../..");
+/** An application may import another copy of Hotspare than its host runs. A linked one lies in no `node_modules`. */
+const COPIES = Symbol.for("hotspare.roots");
+const roots = ((globalThis as { [COPIES]?: Set<string> })[COPIES] ??= new Set()).add(ROOT);
 const OWN = /^\/(?:host|proxy|shared|deploy|chunks)\//;
 /** A path may have any character. Code from `eval` has no file. */
 const FRAME = /^\s+at (?!.*<anonymous>:\d)(?:async )?(?:(?!file:|\/).*? \()?((?:file:\/\/)?\/.+?(?::\d+){1,2})\)?$/;
@@ -334,6 +337,7 @@ export function withPath(place: string): string {
   }
 }
 
-const isOwn = (place: string): boolean => place.startsWith(ROOT) && OWN.test(place.slice(ROOT.length));
+const isOwn = (place: string): boolean =>
+  roots.values().some((root) => place.startsWith(root) && OWN.test(place.slice(root.length)));
 
 const isLibrary = (place: string): boolean => place.includes("/node_modules/");

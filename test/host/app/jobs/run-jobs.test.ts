@@ -121,6 +121,8 @@ test("the log names a statement of newJob that a job drops, and none that it use
   expect(dropped()).toMatchObject([
     { place: expect.stringContaining(place), reason: expect.stringMatching(/complete$/) },
   ]);
+  // The next test deletes all jobs, and one that still ran would log its failure there.
+  await ended();
 });
 
 test("the log of the host names each slip of a job that would silently give wrong data", async () => {
@@ -134,6 +136,7 @@ test("the log of the host names each slip of a job that would silently give wron
     named(VALUE_MISSED, "{ value: [rows] }"),
     named(JOB_ERRED, "Throw it"),
   ]);
+  await ended();
 });
 
 test("a job without a handler waits, and one that takes too long fails", async () => {
