@@ -11,7 +11,7 @@ import type { Cancel, Clock } from "../../../shared/clock.ts";
 import { isHotspareError, reasonOf } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { STILL_TRIES } from "../../../shared/wire/eligibility.ts";
-import { mayTakeLong } from "../../store/long-operations.ts";
+import { isNewState, mayTakeLong } from "../../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
 import type { Store } from "../../store/store.ts";
 import { withEntryPlace } from "../../store/schema/entry-place.ts";
@@ -77,8 +77,6 @@ const MAX_TEXT = 900;
 
 const lsnOf = ({ head }: Store): number => head?.lsn ?? 0;
 const epochOf = ({ head }: Store): number => head?.fence.epoch ?? 0;
-/** A failed takeover of such a pool interrupts nobody, and tells as much as a trial. */
-const isNew = (store: Store): boolean => store.schema.length === 0 && lsnOf(store) === 0;
 
 export class SchemaFitness {
   readonly #options: SchemaFitnessOptions;
@@ -154,7 +152,8 @@ export class SchemaFitness {
         return this.#remember(store, null);
       }
       // Hosts would start three processes for each new pool, while one of them already runs the same entries.
-      if (!isKnown && isNew(store)) return this.#remember(store, null);
+      // A failed takeover of such a pool interrupts nobody, and tells as much as a trial.
+      if (!isKnown && isNewState(store)) return this.#remember(store, null);
       const ids = idsIn(missing)
         .join(", ")
         .slice(0, MAX_TEXT / 2);

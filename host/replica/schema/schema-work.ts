@@ -8,7 +8,7 @@ import type { Head } from "../../../shared/formats/journal/head.ts";
 import { operationsOf, type EncodedRecord, type Operation } from "../../../shared/formats/journal/record.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { RUNS_ENTRY } from "../../../shared/wire/work.ts";
-import { mayTakeLong } from "../../store/long-operations.ts";
+import { isBriefFromNothing, isNewState, mayTakeLong } from "../../store/long-operations.ts";
 import type { SchemaProcess, StartSchemaProcess } from "../../store/schema-process.ts";
 import { idsIn, type SchemaEntry } from "../../store/schema/schema-entries.ts";
 import type { OperationsBatch, Store } from "../../store/store.ts";
@@ -97,7 +97,8 @@ export class SchemaWork {
   #isLong(operations: readonly Operation[], addedBytes: number): boolean {
     const store = this.#options.store();
     if (!mayTakeLong(operations, store.head)) return false;
-    return store.imageBytes + addedBytes > SMALL_BYTES || mayTakeLong(operations, null);
+    if (store.imageBytes + addedBytes > SMALL_BYTES) return true;
+    return mayTakeLong(operations, null) && !(isNewState(store) && isBriefFromNothing(operations));
   }
 
   /** Applies a record as `Store.apply` does. */

@@ -283,6 +283,21 @@ test.each([
   expect(work.next()?.begin !== undefined).toBe(isLong);
 });
 
+test.each([
+  ["insert into more select id + 1 from more", false],
+  ["insert into more select 1 where not exists (select 1 from more); update more set id = 2; delete from more", false],
+  ["insert into more select null from more a, more b", true],
+  ["insert into more select null from more a cross join more b", true],
+  ["with recursive n (i) as (values (1) union select i + 1 from n) insert into more select i from n", true],
+  ["insert into more select null from more;".repeat(30), true],
+  ["insert into more select length(zeroblob(1e9))", true],
+])("on a new pool only an entry that multiplies rows needs a process of its own: case %#", (statement, isLong) => {
+  vi.spyOn(store, "schema", "get").mockReturnValue([]);
+  const schema = [{ id: "more", sql: `create table more (id integer primary key); ${statement}` }];
+  const work = new SchemaWork({ id: POOL, schema, store: () => store, start, room, clock });
+  expect(work.next()?.begin !== undefined).toBe(isLong);
+});
+
 test("a schema entry of several records keeps its name and its start", async () => {
   const work = new SchemaWork({ id: POOL, schema: SCHEMA, store: () => store, start, room, clock });
   const begun = work.next()?.begin?.();

@@ -172,7 +172,8 @@ async function startedBehindOther(): Promise<{ a: Replica; asked: string[]; free
   const asked: string[] = [];
   const a = await cluster.start("host-a", {
     first: true,
-    schema: [...SCHEMA, FILLED],
+    // On a new pool only an entry that may multiply rows gets a process.
+    schema: [...SCHEMA, { ...FILLED, sql: `${FILLED.sql}; insert into copies select 'pair', 1 from entry a, entry b` }],
     entryTurns: turns,
     startSchemaProcess: (options) => {
       const real = startSchemaProcess(options);
