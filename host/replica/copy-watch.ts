@@ -8,6 +8,7 @@ import { dirname, join } from "node:path";
 import type { Clock } from "../../shared/clock.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import { accessProblem, nearest } from "../../shared/vault/access-problem.ts";
+import type { Space } from "../../shared/vault/vault.ts";
 import { UNUSABLE_FOLDER, type ProgramReport } from "../../shared/wire/program-report.ts";
 
 export interface CopyFault {
@@ -32,6 +33,8 @@ const MIN_BYTES = 1024 * 1024;
  * of a full disk from one that it means.
  */
 const RESERVE_BYTES = 32 * 1024 * 1024;
+/** A checkpoint, a restore and the uploads of a few requests each need some new files. */
+const RESERVE_INODES = 100;
 /** The folder of a server may have a million uploads. */
 const MAX_ENTRIES = 1000;
 /** A longer text would make the report of the host invalid. */
@@ -204,20 +207,24 @@ const trialProblemOf = (folder: string): string | null =>
     utimesSync(folder, atime, mtime);
   }) ?? (isFull(folder) ? FULL : null);
 
-const isFull = (folder: string | null): boolean => folder !== null && freeBytesIn(folder) < MIN_BYTES;
+const isFull = (folder: string | null): boolean => folder !== null && spaceIn(folder).freeBytes < MIN_BYTES;
 
 function shortageIn(folder: string | null): string | null {
-  if (folder === null || freeBytesIn(folder) >= RESERVE_BYTES) return null;
-  return `the disk of ${folder} has less than ${RESERVE_BYTES / 1024 / 1024} MiB left`;
+  if (folder === null) return null;
+  const { freeBytes, freeInodes } = spaceIn(folder);
+  if (freeBytes < RESERVE_BYTES) return `the disk of ${folder} has less than ${RESERVE_BYTES / 1024 / 1024} MiB left`;
+  return freeInodes < RESERVE_INODES ? `the disk of ${folder} has fewer than ${RESERVE_INODES} inodes left` : null;
 }
 
 /** Root may use what the file system reserves for it. An unknown amount of space is no reason to leave. */
-function freeBytesIn(folder: string): number {
+function spaceIn(folder: string): Space {
   try {
-    const { bavail, bfree, bsize } = statfsSync(folder);
-    return (process.geteuid?.() === 0 ? bfree : bavail) * bsize;
+    const { bavail, bfree, bsize, files, ffree } = statfsSync(folder);
+    // Some file systems do not count their inodes.
+    const freeInodes = files === 0 ? Number.POSITIVE_INFINITY : ffree;
+    return { freeBytes: (process.geteuid?.() === 0 ? bfree : bavail) * bsize, freeInodes };
   } catch {
-    return Number.POSITIVE_INFINITY;
+    return { freeBytes: Number.POSITIVE_INFINITY, freeInodes: Number.POSITIVE_INFINITY };
   }
 }
 

@@ -192,6 +192,20 @@ describeWith(["tmpfs"], "a host's own disk without room", () => {
     ballast.drop();
     expect(watch.look()).toBeNull();
   });
+
+  test("a host whose disk has bytes but few inodes reports a shortage until files are deleted", async () => {
+    const { nodes } = await FaultedCluster.make();
+    const mount = await mountMemory(join(nodes.folder, "disk"), "size=160m,nr_inodes=400");
+    onTestFinished(() => mount.end());
+    const file = join(mount.point, "state.db");
+    writeFileSync(file, "");
+    const watch = new CopyWatch(() => file, systemClock);
+    const ballast = new Ballast(mount.point);
+    ballast.leaveFiles(20);
+    expect([watch.look(), watch.shortage]).toEqual([null, expect.stringContaining("fewer than 100 inodes left")]);
+    ballast.drop();
+    expect([watch.look(), watch.shortage]).toEqual([null, null]);
+  });
 });
 
 const GROWING = join(import.meta.dirname, "growing-server.js");

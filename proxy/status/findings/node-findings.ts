@@ -157,7 +157,8 @@ function roomLines(id: string, alarms: readonly string[]): readonly FindingLine[
     );
   const [shortage, folder] = LITTLE_ROOM.exec(alarms.join("\n")) ?? [];
   if (shortage === undefined) return untried;
-  const mend = `make room on the disk of ${folder} on the machine of ${id}; the host then goes on by itself`;
+  const room = shortage.endsWith("inodes left") ? "delete many files (df -i)" : "make room";
+  const mend = `${room} on the disk of ${folder} on the machine of ${id}; the host then goes on by itself`;
   return [
     ...untried,
     warning("space", `${id} is the last to take over: ${shortage}`, mend, { follows: [[trouble.disk(id)]] }),
@@ -165,7 +166,7 @@ function roomLines(id: string, alarms: readonly string[]): readonly FindingLine[
 }
 
 const FULL_DISK = /HS_DATA_UNSUITABLE: (the disk of .+? is full)/;
-const LITTLE_ROOM = /the disk of (.+?) has less than \d+ MiB left/;
+const LITTLE_ROOM = /the disk of (.+?) has (?:less than \d+ MiB|fewer than \d+ inodes) left/;
 
 /** @param alarms of the host, which stay the last ones that it has sent if its process has ended. */
 export function makeRoom(id: string, alarms: readonly string[]): readonly Step[] {
@@ -173,7 +174,13 @@ export function makeRoom(id: string, alarms: readonly string[]): readonly Step[]
   const full = FULL_DISK.exec(said)?.[1] ?? LITTLE_ROOM.exec(said)?.[0];
   return full === undefined
     ? []
-    : [step(`Make room on ${id}.`, `It has said that ${full}. Delete other files than those of Hotspare.`, "df -h")];
+    : [
+        step(
+          `Make room on ${id}.`,
+          `It has said that ${full}. Delete other files than those of Hotspare.`,
+          full.endsWith("inodes left") ? "df -i" : "df -h",
+        ),
+      ];
 }
 
 /** Returns whether another finding names the cause of an alarm, and what to do about it. */

@@ -443,8 +443,8 @@ describe("the status page begins with", () => {
     expect(findings({ ...status, hosts })[0]?.steps).toMatchObject([{ order: expect.stringMatching(/^Renew the CA/) }]);
   });
 
-  test("the standby whose disk is nearly full", () => {
-    const shortage = "the disk of /srv/notes has less than 32 MiB left";
+  test.each(["less than 32 MiB", "fewer than 100 inodes"])("the standby whose disk has %s left", (room) => {
+    const shortage = `the disk of /srv/notes has ${room} left`;
     const world = followed().after(100);
     world.heard(B, report(B, { fence: fence(A, 1), shortage }));
     expect(first(world)).toMatchObject({ headline: "The disk of host-b is nearly full." });
