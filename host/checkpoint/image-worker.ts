@@ -49,6 +49,10 @@ export class ImageWorker {
   #thread: Worker | null = null;
   #state: State = { type: "idle" };
   #stopped = false;
+  /** `null`: no thread is starting. */
+  #starting: Promise<unknown> | null = null;
+  /** Why the last thread has ended. */
+  #lastEnd = "it was stopped";
 
   constructor(options: ImageWorkerOptions) {
     this.#options = options;
@@ -57,10 +61,12 @@ export class ImageWorker {
   /** Starts the thread in advance, so that the first `begin` does not wait for it. */
   async start(): Promise<void> {
     if (this.#thread || this.#stopped || this.#state.type !== "idle") return;
-    await new Promise<ImageResponse>((settle) => {
+    this.#starting = new Promise<ImageResponse>((settle) => {
       this.#state = { type: "asking", settle, progress: ignore };
       this.#spawn();
     });
+    await this.#starting;
+    this.#starting = null;
     this.#state = { type: "idle" };
   }
 
@@ -71,10 +77,13 @@ export class ImageWorker {
 
   /** Takes a snapshot of the committed state. The next batch may begin when this has resolved. Never rejects. */
   async begin(): Promise<SnapshotResult> {
+    if (this.#starting !== null) await this.#starting;
     if (this.#stopped) return { type: "failed", error: this.#gone("it was stopped") };
     if (this.#state.type !== "idle") return { type: "busy" };
     Atomics.store(this.#cancelled, 0, 0);
     await this.start();
+    // Two callers may have waited for the same start.
+    if (this.busy) return { type: "busy" };
     const answer = await this.#ask({ type: "begin" }, ignore);
     if (answer.type !== "begun") return this.#failure(answer);
     this.#state = answer.head ? { type: "snapshot" } : { type: "idle" };
@@ -132,7 +141,7 @@ export class ImageWorker {
 
   async #ask(question: ImageRequest, progress: ImageProgress): Promise<ImageResponse> {
     const thread = this.#thread;
-    if (!thread) return this.#failedResponse("its thread did not start");
+    if (!thread) return this.#failedResponse(`its thread did not start: ${this.#lastEnd}`);
     const answer = await new Promise<ImageResponse>((settle) => {
       this.#state = { type: "asking", settle, progress };
       thread.postMessage(question);
@@ -170,6 +179,7 @@ export class ImageWorker {
   #ended(thread: Worker, reason: string): void {
     if (this.#thread !== thread) return;
     this.#thread = null;
+    this.#lastEnd = reason;
     const state = this.#state;
     this.#state = { type: "idle" };
     if (state.type === "asking") state.settle(this.#failedResponse(reason));

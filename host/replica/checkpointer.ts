@@ -103,7 +103,7 @@ export class Checkpointer {
     const begun = await this.#options.worker.begin();
     switch (begun.type) {
       case "busy":
-        return this.#end(this.#failed(reason, "the image thread is busy"));
+        return this.#end(this.#failed(reason, "the host is hashing its state. Try again in a moment"));
       case "failed":
         return this.#end({ type: "failed", error: begun.error, reason });
       case "begun":

@@ -56,6 +56,26 @@ test("a snapshot is exactly at its slot, whatever is committed meanwhile", async
   expect(readdirSync(temporary)).toEqual([]);
 });
 
+test("a snapshot waits for a thread that starts in advance, and only one of two gets it", async () => {
+  await worker.rest();
+  void worker.start();
+  const begun = await Promise.all([worker.begin(), worker.begin()]);
+  expect(begun.map(({ type }) => type).toSorted()).toEqual(["begun", "busy"]);
+});
+
+test("a thread that cannot start names the error of the system", async () => {
+  const host = parseNodeId("host-a");
+  const blocked = new ImageWorker({
+    store: store.file,
+    temporary: join(store.file, "x"),
+    vaultPlace,
+    pool: POOL,
+    host,
+  });
+  const message: unknown = expect.stringMatching(/did not start: ENOTDIR.*state\.db/);
+  expect(await blocked.begin()).toMatchObject({ type: "failed", error: { message } });
+});
+
 test("a checkpoint shrinks with its state, which a restored host then has, too", async () => {
   const publish = async (at: number) => {
     await worker.begin();
