@@ -88,8 +88,10 @@ async function moveAndAwait(
 export async function moveToNext(
   link: ClusterClient,
   snapshot: ClusterSnapshot,
-  { pool, to, cause, dryRun, acceptsFailures = false }: PoolHandover,
+  handover: PoolHandover,
+  mayRepeat = true,
 ): Promise<HandedOver> {
+  const { pool, to, cause, dryRun, acceptsFailures = false } = handover;
   const { host, report } = servingHost(snapshot, pool);
   const body = { pool, bootId: report.bootId, to, by: link.by, cause, dryRun };
   const node = { id: host.id, address: host.control };
@@ -122,7 +124,11 @@ export async function moveToNext(
     // A primary may die after it has released the pool, and the move then goes on without it.
     const isGone = isHotspareError(error) && error.code === "HS_UNREACHABLE";
     if (dryRun || !isHotspareError(error) || (error.code !== "HS_HANDOVER_REFUSED" && !isGone)) throw error;
-    const goesOn = isGone && isTakenOver(await link.snapshot(), pool);
+    const now = await link.snapshot();
+    const own = poolEntryAt(now, host.id, pool);
+    const isUnmoved = own?.serving === true && own.fence?.epoch === epoch;
+    if (mayRepeat && isUnmoved && namesNewcomer(error, present, now)) return moveToNext(link, now, handover, false);
+    const goesOn = isGone && isTakenOver(now, pool);
     const { fence, change } = await awaitWork(link, { pool, epoch }, goesOn ? clock.monotonicMs() : null);
     if (fence === null || fence.owner === host.id || (to !== null && fence.owner !== to))
       throw change === null ? error : new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change });
@@ -139,6 +145,13 @@ export async function moveToNext(
   const { fence, change } = await awaitWork(link, { pool, epoch }, clock.monotonicMs());
   if (fence?.owner === answer.successor) return { from: host.id, answer };
   throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: change ?? "" });
+}
+
+/** A host that began to answer between the command's look and that of the primary has had no time to start. */
+function namesNewcomer(refusal: HotspareError, before: ClusterSnapshot, now: ClusterSnapshot): boolean {
+  const wasSilent = (id: string): boolean => before.hosts.some(({ host, report }) => host.id === id && report === null);
+  const reason = String(refusal.details["reason"]);
+  return now.hosts.some(({ host: { id }, report }) => report !== null && wasSilent(id) && reason.includes(`${id}: `));
 }
 
 const isTakenOver = (snapshot: ClusterSnapshot, pool: PoolId): boolean =>

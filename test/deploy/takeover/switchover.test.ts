@@ -206,6 +206,17 @@ test("switchover waits for a host that has just started", async () => {
   expect(nodes.reports.get("host-b")).toMatchObject({ pools: [{ pool: "main" }] });
 });
 
+test("switchover asks again if the host began to answer only after the command had looked", async () => {
+  const known = nodes.reports.get("host-b")!;
+  nodes.reports.delete("host-b");
+  nodes.refuses = ({ pool }) => {
+    if (nodes.reports.has("host-b")) return false;
+    nodes.reports.set("host-b", known);
+    throw new HotspareError("HS_HANDOVER_REFUSED", { pool, reason: "host-b: it is starting pool main" });
+  };
+  expect((await switchover("--to", "host-b")).out).toContain("host-b serves pool main in epoch 2");
+});
+
 test.each([[["--to", "host-b"]], [[]]])("switchover %j waits for the trial of a new schema entry", async (args) => {
   const known = nodes.reports.get("host-b")!;
   for (const host of ["host-b", "host-c"])
