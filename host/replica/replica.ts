@@ -168,7 +168,7 @@ export class Replica implements PoolAccess {
     this.#leadershipCheck = new LeadershipCheck(options.id, options.reads, {
       position: () => this.#publishedPosition(),
       find: (at) => this.#reader.find(at),
-      barrier: () => this.#barrier(),
+      barrier: () => this.barrier(),
       inBucket: options.inBucket ?? false,
     });
     this.#committer = new Committer({
@@ -663,7 +663,7 @@ export class Replica implements PoolAccess {
    * Publishes an empty batch. If that record is void, the host reports that it is not primary; the record's own error
    * would speak of a write.
    */
-  async #barrier(): Promise<void> {
+  async barrier(): Promise<void> {
     // While a term opens, only the schema is journaled, and a read would miss tables.
     if (!this.serving) throw this.#notPrimary();
     try {

@@ -96,6 +96,12 @@ export interface Vault {
   /** Replaces a host's status file (only under `hosts/`), on which no safety rule depends. Does not sync it. */
   hint(name: VaultName, bytes: Uint8Array): Promise<void>;
 
+  /**
+   * Returns whether the file system says that this process may create nothing in `folder`. It is only a hint, and writes
+   * nothing. A vault without rights for each folder lacks it.
+   */
+  forbids?(folder: VaultFolder): Promise<boolean>;
+
   /** Returns the free space of the file system. */
   space(): Promise<Space>;
 

@@ -1,5 +1,5 @@
-/** Somebody copies a folder into the data of an ordinary server as another user, as `sudo cp -r` does. */
-import { chownSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+/** A folder belongs to another user, as after `sudo cp -r`: in the data of an ordinary server, or in the vault. */
+import { chownSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { ON_LOOPBACK, type Nodes } from "../cluster/nodes.ts";
@@ -54,5 +54,27 @@ describeWith(["owners"], "a folder of another user in the data of a server", () 
     expect(await nodes.primary()).toBe(first);
     expect(readFileSync(join(copied, "a.txt"), "utf8")).toBe("hi");
     expect(nodes.log(first)).not.toContain("the program does not run");
+  });
+});
+
+describeWith(["owners"], "a journal of another user", () => {
+  test("a pool to which no client writes is shown as read-only until the journal is the host's again", async () => {
+    const placement = { ...ON_LOOPBACK, launcher: () => AS_ANY_USER };
+    const { nodes, vault } = await FaultedCluster.make({ hosts: 2, placement });
+    nodes.startAll();
+    const primary = await nodes.served();
+    const journal = join(vault, "pools/main/journal");
+    const giveTo = (user: number): void => {
+      for (const shard of readdirSync(journal)) chownSync(join(journal, shard), user, user);
+    };
+    const becomes = (state: string): Promise<void> =>
+      until(async () => (await nodes.status()).pools[0]?.state === state, { everyMs: 500 });
+    await becomes("serving");
+    giveTo(STRANGER);
+    await becomes("read-only");
+    await expect(nodes.command("status")).rejects.toThrow(/ended with 69: .*HS_VAULT_UNWRITABLE/s);
+    giveTo(0);
+    await becomes("serving");
+    expect(await nodes.primary()).toBe(primary);
   });
 });

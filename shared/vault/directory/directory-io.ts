@@ -38,6 +38,8 @@ export interface DirectoryIo {
   mkdirSync(path: string, mode: number): unknown;
   readdirSync(path: string): string[];
   statfsSync(path: string): SpaceFacts;
+  /** A file system without rights lacks it. */
+  accessSync?(path: string, mode: number): void;
 }
 
 export const directoryIo: DirectoryIo = {

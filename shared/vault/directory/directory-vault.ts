@@ -134,6 +134,15 @@ export class DirectoryVault implements Vault {
     }
   }
 
+  async forbids(folder: VaultFolder): Promise<boolean> {
+    try {
+      this.#io.accessSync?.(this.#path(folder), constants.W_OK | constants.X_OK);
+      return false;
+    } catch (error) {
+      return ["EACCES", "EPERM"].includes(systemCode(error));
+    }
+  }
+
   async space(): Promise<Space> {
     try {
       const { bsize, bavail, files, ffree } = this.#io.statfsSync(this.#directory);

@@ -79,6 +79,10 @@ export class EncryptedVault implements ClearVault {
     await this.#vault.hint(name, seal(name, bytes, this.#keys.first()));
   }
 
+  async forbids(folder: VaultFolder): Promise<boolean> {
+    return (await this.#vault.forbids?.(folder)) ?? false;
+  }
+
   space(): Promise<Space> {
     return this.#vault.space();
   }

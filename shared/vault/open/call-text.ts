@@ -8,6 +8,7 @@ const ACTIONS: Readonly<Record<VaultCall, string>> = {
   sync: "sync",
   remove: "remove",
   hint: "write",
+  forbids: "report the rights of",
   space: "report",
   sweepTemporary: "clean up",
   fileSystem: "report",

@@ -140,6 +140,10 @@ export class ThreadedVault implements Vault {
     await this.#ask("hint", { name, bytes: copy(bytes) });
   }
 
+  forbids(folder: VaultFolder): Promise<boolean> {
+    return this.#ask("forbids", { folder });
+  }
+
   space(): Promise<Space> {
     return this.#ask("space", {});
   }

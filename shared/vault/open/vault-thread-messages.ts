@@ -23,6 +23,7 @@ export interface VaultCalls {
   sync: { readonly asked: { readonly folder: VaultFolder }; readonly answer: null };
   remove: { readonly asked: { readonly name: VaultName }; readonly answer: boolean };
   hint: { readonly asked: { readonly name: VaultName; readonly bytes: Uint8Array }; readonly answer: null };
+  forbids: { readonly asked: { readonly folder: VaultFolder }; readonly answer: boolean };
   space: { readonly asked: Record<never, never>; readonly answer: Space };
   sweepTemporary: { readonly asked: { readonly olderThanMs: number }; readonly answer: number };
   fileSystem: { readonly asked: Record<never, never>; readonly answer: FileSystem };

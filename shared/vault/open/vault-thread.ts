@@ -91,6 +91,8 @@ async function perform(request: VaultRequest): Promise<VaultCalls[VaultCall]["an
     case "hint":
       await vault.hint(request.name, request.bytes);
       return null;
+    case "forbids":
+      return (await vault.forbids?.(request.folder)) ?? false;
     case "space":
       return vault.space();
     case "sweepTemporary":
