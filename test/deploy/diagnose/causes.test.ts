@@ -543,6 +543,18 @@ test.each([
   expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(cure);
 });
 
+test.each([
+  ["no host serves the pool", false, /^give one host the application that has this entry now/],
+  ["all pools have run the entry", true, /^update the application on its machine/],
+])("the cure for an old application of several pools puts nothing off if %s", (_, serving, cure) => {
+  const { config } = facts();
+  const pools = [...config.pools, { ...config.pools[0]!, id: "late" }];
+  const unfit = "The pool's state contains the schema entry b, which this application does not know";
+  const old = { ...standby, report: report({ pools: [pool({ unfit }), pool({ pool: "late", unfit })] }) };
+  const findings = diagnose(facts({ hosts: serving ? [primary, old] : [old], config: { ...config, pools } as never }));
+  expect(findings.find(({ text }) => text.includes(unfit))?.mend).toMatch(cure);
+});
+
 test.each(["the pool belongs to a server", "the pool belongs to spaces", "this host runs spaces"])(
   "the cure for the wrong application of a pool is no update: %s",
   (why) => {

@@ -102,6 +102,8 @@ const CURES: readonly { readonly unfit: RegExp; readonly mend: string; readonly 
 ];
 const FORMER_APP =
   "start one host with the application from before that entry, or bring one back with hotspare node online: it serves this pool. Then correct the rows or the entry, and update that host last; see docs/upgrade.md, Your application";
+const UPDATE_NOW =
+  "give one host the application that has this entry now, and restart it: it then serves this pool. Leave the old application on another host until all pools have run the entry";
 const FIRST_ENTRY =
   "correct that entry on each machine, and restart the hosts one after the other. The pool has no data yet";
 /** After a failed entry was corrected, the old text is the one that differs. */
@@ -110,7 +112,7 @@ const TRIES_AGAIN = "remove that reason; the host needs no restart, and can take
 const OTHER_CURE = "remove that reason, and restart the host; see docs/troubleshooting.md, When something happens";
 
 export const unfitCure = (host: string, pool: string, unfit: string, facts: DoctorFacts): string =>
-  `${restartFirst(host, pool, facts)}${upgradeFirst(host, unfit, facts)}${cureOf(unfit, pool, facts)}`;
+  `${restartFirst(host, pool, facts)}${upgradeFirst(host, unfit, facts)}${cureOf(unfit, { host, pool }, facts)}`;
 
 /** Somebody may have corrected the files and forgotten the restart. That harms no pool if the host serves none. */
 function restartFirst(host: string, pool: string, { hosts }: DoctorFacts): string {
@@ -141,7 +143,22 @@ function hostForAllPools(facts: DoctorFacts): string | undefined {
   )?.[0];
 }
 
-function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
+interface Place {
+  readonly host: string;
+  readonly pool: string;
+}
+
+/** Returns whether a host with the old application serves another pool of it, or may have to. */
+function isStillNeeded({ host, pool }: Place, facts: DoctorFacts): boolean {
+  const { pools } = facts.config;
+  const app = pools.find(({ id }) => id === pool)?.app;
+  const isBarred = (id: string): boolean =>
+    reportedPools(facts).some((one) => one.host === host && one.pool === id && ENTRY_UNKNOWN.test(one.unfit ?? ""));
+  return pools.some((other) => other.app === app && !isBarred(other.id));
+}
+
+function cureOf(unfit: string, place: Place, facts: DoctorFacts): string {
+  const { pool } = place;
   if (facts.forgotten?.includes(pool) === true) return `the pool was forgotten: run hotspare pool add ${pool}`;
   const { pools } = facts.config;
   const app = pools.find(({ id }) => id === pool)?.app;
@@ -158,7 +175,7 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
     return `give this host the application that ${primary.host} runs, and restart it`;
   // The newer application would not help this host either.
   if (known?.unfit === ENTRY_UNKNOWN && isEdited)
-    return `first repair the newer application on the other hosts, whose entry was changed after it ran: ${cureOf("its text was changed after it ran", pool, facts)}. Afterwards update this host`;
+    return `first repair the newer application on the other hosts, whose entry was changed after it ran: ${cureOf("its text was changed after it ran", place, facts)}. Afterwards update this host`;
   const away = facts.config.hosts.find(({ id }) => offlineEntry(facts.decisions, id) !== null);
   if (known?.unfit === ENTRY_UNKNOWN && !isServed && away !== undefined)
     return `if ${away.id} has the newer application, run hotspare node online ${away.id}: it serves at once. Otherwise ${known.mend}`;
@@ -177,6 +194,10 @@ function cureOf(unfit: string, pool: string, facts: DoctorFacts): string {
     pools.some((one) => one.id === failing.id && one.app === app)
   )
     return `first correct why pool ${failing.id} fails, because the newer application may be the cause. Afterwards ${known.mend}`;
+  if (known?.unfit === ENTRY_UNKNOWN && isShared) {
+    if (!isServed) return UPDATE_NOW;
+    if (!isStillNeeded(place, facts)) return known.mend;
+  }
   const later = known?.unfit === TEXT_CHANGED && isServed ? STILL_OLD : "";
   if (known !== undefined) return `${(isShared ? known.shared : undefined) ?? known.mend}${later}`;
   if (!unfit.includes("the vault")) return PAUSED.test(unfit) ? TRIES_AGAIN : OTHER_CURE;
