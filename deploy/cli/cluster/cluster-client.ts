@@ -327,7 +327,19 @@ export const enteringIn = ({ hosts }: ClusterSnapshot, pool: PoolId): string | n
 function wayOut(snapshot: ClusterSnapshot, pool: PoolId): string {
   const entering = enteringIn(snapshot, pool);
   if (entering !== null) return `. ${entering}, and serves after that: wait for it`;
+  if (isChanging(snapshot, pool))
+    return ". Its primary is changing, as during another switchover: try again in a moment";
   return hasAbleStandby(snapshot, pool) ? `. Run hotspare failover --pool ${pool} to let a standby take over` : "";
+}
+
+/** A primary that does not serve is handing over, and a host that a release names takes over by itself. */
+function isChanging(snapshot: ClusterSnapshot, pool: PoolId): boolean {
+  const entries = snapshot.hosts.flatMap(({ report }) => (report && poolEntryIn(report, pool)) ?? []);
+  const answers = (id: string | null | undefined): boolean => poolEntryAt(snapshot, id ?? "", pool)?.unfit === null;
+  return entries.some(
+    ({ role, takingOver, successor, alarm }) =>
+      alarm === null && (takingOver || role === "taking-over" || role === "primary" || answers(successor)),
+  );
 }
 
 export const hasAbleStandby = ({ hosts }: ClusterSnapshot, pool: PoolId): boolean =>

@@ -256,6 +256,15 @@ test("switchover asks for no handover to an unknown host, or while no host serve
   expect(nodes.toldOf("handover")).toEqual([]);
 });
 
+test.each([{ role: "primary" }, { role: "taking-over" }, { role: "fenced", successor: "host-b" }] as const)(
+  "switchover advises no failover during another switchover: %j",
+  async (shown) => {
+    nodes.report("host-a", { ...nodes.reports.get("host-a")?.pools[0], ...shown, serving: false });
+    const { code, err } = await switchover();
+    expect([code, err]).toEqual([69, expect.stringContaining("as during another switchover: try again in a moment")]);
+  },
+);
+
 test("switchover without a primary names failover as the way, as during a maintenance", async () => {
   await nodes.kill("host-a");
   const { code, err } = await switchover();
