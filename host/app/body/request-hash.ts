@@ -34,7 +34,7 @@ export class RequestHash {
     if (!this.#complete) {
       throw new HotspareError("HS_WRITE_MISUSE", {
         reason:
-          "the request's body must be read to its end before the write. Is an `await` missing before what reads it, such as pool.files.store? Of a form, read all parts",
+          "the request's body must be read to its end before the write. Is an `await` missing before what reads it, such as pool.files.store? Of a form, read all parts. A hook such as onRequest runs before the body is read, so write in preHandler",
       });
     }
     this.#digest ??= this.#hash.digest("hex") as Sha256;

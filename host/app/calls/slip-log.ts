@@ -87,7 +87,9 @@ const SILENT_CAUSES: Readonly<Record<Holder, string>> = {
   handler: "its handler has returned nothing. Is a `return` or reply.send(…) missing?",
   handshake:
     "its handler has not accepted the WebSocket. Is an `await` missing before app.register of @fastify/websocket?",
-  reply: "its handler has returned the reply, and nothing has sent it. Is .send(…) missing?",
+  hookReply: "one of its hooks has returned or awaited the reply, and nothing has sent it. Is .send(…) missing there?",
+  reply:
+    "its handler has returned or awaited the unsent reply. Is .send(…) missing? Await no reply.header(…) or .code(…)",
   errorHandler: "its error handler has sent nothing. It must call reply.send(…) for each error",
 };
 

@@ -7,7 +7,7 @@ import { asksForWebSocket } from "./asks-for-websocket.ts";
 export const SILENT_MS = 5000;
 
 /** The part of the route that has the request. */
-export type Holder = "hook" | "handler" | "handshake" | "reply" | "errorHandler";
+export type Holder = "hook" | "hookReply" | "handler" | "handshake" | "reply" | "errorHandler";
 
 interface Watch {
   by: Holder;
@@ -43,7 +43,10 @@ export function watchSilentRoutes(
   };
   fastify.addHook("onRequest", (request, reply, done) => {
     const { config } = request.routeOptions;
-    if (!routes.has(config)) begin(reply, config, "hook");
+    if (!routes.has(config)) {
+      begin(reply, config, "hook");
+      watchReturn(reply);
+    }
     done();
   });
   fastify.addHook("onError", (request, reply, _error, done) => {
@@ -52,16 +55,18 @@ export function watchSilentRoutes(
     if (!routes.has(config) && !reply.raw.destroyed) begin(reply, config, "errorHandler");
     done();
   });
-  /** Replies of watched requests whose handler has begun, and has sent nothing. */
+  /** Replies of watched requests that have sent nothing. */
   const unsent = new WeakSet<FastifyReply>();
-  /** A handler that returns its reply, also from a promise, makes Fastify wait for that to be sent. */
+  /** A hook or handler that returns or awaits its reply makes Fastify wait for that to be sent. */
   const watchReturn = (reply: FastifyReply): void => {
     const then = reply.then.bind(reply);
     unsent.add(reply);
     // oxlint-disable-next-line unicorn/no-thenable -- a reply is one already
     reply.then = (fulfilled, rejected) => {
       const { config } = reply.request.routeOptions;
-      if (unsent.delete(reply) && !routes.has(config) && !reply.raw.destroyed) begin(reply, config, "reply");
+      const [watch, isUnsent] = [watches.get(reply.request), unsent.delete(reply)];
+      if (isUnsent && watch?.by === "hook") watch.by = "hookReply";
+      else if (isUnsent && !routes.has(config) && !reply.raw.destroyed) begin(reply, config, "reply");
       then(fulfilled, rejected);
     };
   };
@@ -73,7 +78,6 @@ export function watchSilentRoutes(
   fastify.addHook("onRoute", (route) => {
     const { handler } = route;
     route.handler = function (request, reply) {
-      if (watches.has(request)) watchReturn(reply);
       const result = handler.call(this, request, reply);
       const watch = watches.get(request);
       // A promise may take as long as it likes.

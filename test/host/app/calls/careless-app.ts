@@ -932,7 +932,10 @@ export default (async (app, options) => {
   app.post("/first-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
   app.post("/second-guest", async (request) => ({ isAdded: Boolean(addGuest(request)) }));
   await carelessResults(app, options);
+  app.post("/early-hook", { onRequest: async (request) => void (await pool.write(request, () => null)) }, () => ({}));
   app.post("/silent/hook", { preHandler: () => undefined }, () => ({}));
+  app.post("/silent/guard", { onRequest: async (_, reply) => await reply.code(401) }, () => ({}));
+  app.post("/silent/header", async (_, reply) => void (await reply.header("x", "y")));
   app.post("/silent/handler", () => undefined);
   app.post("/silent/error", { errorHandler: () => undefined }, () => Promise.reject(new Error("no such tool")));
   app.post("/silent/code", (_, reply) => reply.code(404));

@@ -62,12 +62,14 @@ it("the log has the error for which an error handler sends nothing", async () =>
 
 it("the log names a hook without `done` and a handler without a response, but none that awaits something", async () => {
   const client = new AbortController();
-  for (const name of ["on-purpose", "stream", "hook", "handler", "code", "async-code"])
+  for (const name of ["on-purpose", "stream", "hook", "handler", "code", "async-code", "guard", "header"])
     fetch(`${careless.address}/silent/${name}`, { method: "POST", signal: client.signal }).catch(() => undefined);
-  await until(() => logged.length >= 4);
+  await until(() => logged.length >= 6);
   client.abort();
   expect(Object.fromEntries(logged.map(({ path, reason }) => [path, reason]))).toEqual({
     "/silent/hook": expect.stringContaining("must call done()") as string,
+    "/silent/guard": expect.stringContaining("one of its hooks has returned or awaited the reply") as string,
+    "/silent/header": expect.stringContaining("Await no reply.header") as string,
     "/silent/handler": expect.stringContaining("has returned nothing") as string,
     "/silent/code": expect.stringContaining("Is .send(…) missing?") as string,
     "/silent/async-code": expect.stringContaining("Is .send(…) missing?") as string,
@@ -583,6 +585,13 @@ it("a write before the body was stored asks for the missing await", async () => 
   const answer = await fetch(`${careless.address}/unawaited-store`, { method: "POST", headers, body: "picture" });
   expect(answer.status).toBe(500);
   await until(() => logged.some(({ err }) => err?.message.includes("Is an `await` missing before what reads it")));
+});
+
+it("a write in a hook before the body was read names the hook that suits", async () => {
+  const headers = { "content-type": "application/json", "idempotency-key": "early-hook" };
+  const answer = await fetch(`${careless.address}/early-hook`, { method: "POST", headers, body: "{}" });
+  expect(answer.status).toBe(500);
+  await until(() => logged.some(({ err }) => err?.message.includes("write in preHandler")));
 });
 
 it("the query of a request serves as named values", async () => {
