@@ -11,7 +11,7 @@ import { watchSecret } from "../shared/live-config/secret-reloader.ts";
 import { isHotspareError, reasonOf } from "../shared/errors.ts";
 import type { NodeId } from "../shared/ids.ts";
 import { formatAddress } from "../shared/net/address.ts";
-import { dataFailure } from "../shared/vault/data-failure.ts";
+import { fatalDataFailure } from "../shared/vault/data-failure.ts";
 import { killSelf } from "../shared/runtime/kill-self.ts";
 import type { processLog } from "../shared/runtime/process-log.ts";
 import { systemRandom } from "../shared/random.ts";
@@ -115,7 +115,7 @@ function placeOf({ hosts }: Config, id: NodeId): string {
 const dieWith =
   (log: HostProcessOptions["log"], data: string) =>
   (thrown: unknown): void => {
-    const error = dataFailure(thrown, data);
+    const error = fatalDataFailure(thrown, data);
     const code = isHotspareError(error) ? error.code : "HS_INTERNAL";
     const stack = error instanceof Error ? error.stack : undefined;
     log.fatal({ code, reason: reasonOf(error), stack }, "the host kills itself");

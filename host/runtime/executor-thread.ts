@@ -14,7 +14,7 @@ import { systemRandom } from "../../shared/random.ts";
 import { systemClock } from "../../shared/system-clock.ts";
 import { ThreadResponder, type ThreadRequest } from "../../shared/runtime/threads/thread-requests.ts";
 import { serializeError, deserializeError } from "../../shared/runtime/threads/thread-error.ts";
-import { dataFailure } from "../../shared/vault/data-failure.ts";
+import { dataFailure, fatalDataFailure } from "../../shared/vault/data-failure.ts";
 import { ThreadedVault } from "../../shared/vault/open/threaded-vault.ts";
 import type { Answer } from "../../shared/wire/messages.ts";
 import { ExecutorListener } from "../app/http/executor-listener.ts";
@@ -182,7 +182,7 @@ async function stop(): Promise<void> {
 /** Ends the thread at once. Current requests get no answer. */
 function die(error: unknown): void {
   log.fatal({ err: error }, "an executor thread failed and ends");
-  const known = dataFailure(error, own.data);
+  const known = fatalDataFailure(error, own.data);
   post({ type: "dies", error: serializeError(known, { code: "HS_INTERNAL", details: { what: "an executor" } }) });
   process.exit(1);
 }

@@ -11,6 +11,7 @@ const OF_DISK: ReadonlySet<unknown> = new Set(["ENOSPC", "EDQUOT", "EROFS", "EIO
 const SQLITE_OF_DISK: ReadonlySet<unknown> = new Set([10, 13]);
 /** SQLite: no permission, a file that only can be read, and one that cannot be opened for whatever reason. */
 const SQLITE_DENIED: ReadonlySet<unknown> = new Set([3, 8, 14]);
+const SQLITE_BUSY = 5;
 /** SQLite adds details in the higher bits. */
 const EXTENDED = 256;
 /** A supervisor starts the host again, because nobody has to change the configuration. */
@@ -21,6 +22,14 @@ export function dataFailure(error: unknown, directory: string): unknown {
   const denied = mayBeDenied(error) ? accessProblem(directory) : isUnmade(error) ? readOnlyProblem(directory) : null;
   if (denied === null && !isDiskFailure(error)) return error;
   return unsuitable(directory, denied ?? reasonOf(error), error);
+}
+
+/** The same for an error that ends a host or its thread. It has waited for a lock before, so another program holds that. */
+export function fatalDataFailure(error: unknown, directory: string): unknown {
+  const isLocked = error instanceof Error && Number((error as SystemError).errcode) % EXTENDED === SQLITE_BUSY;
+  const reason =
+    "another program holds a lock on a state.db there. End that program, and open only copies of such files";
+  return isLocked ? unsuitable(directory, reason, error) : dataFailure(error, directory);
 }
 
 /** An error that ends as soon as somebody has repaired the machine. */

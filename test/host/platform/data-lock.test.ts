@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { dataFailure } from "../../../shared/vault/data-failure.ts";
+import { dataFailure, fatalDataFailure } from "../../../shared/vault/data-failure.ts";
 import { lockDataFolder } from "../../../host/platform/data-lock.ts";
 
 let folder = "";
@@ -51,4 +52,13 @@ describe("a host that locks its data folder", () => {
     const failure = dataFailure(Object.assign(new Error("the disk"), { code }), folder);
     expect(failure).toMatchObject({ code: "HS_DATA_UNSUITABLE", exit: 74 });
   });
+});
+
+it("a host that ends because another program locks its state blames that program, and may be started again", () => {
+  using other = new DatabaseSync(join(folder, "state.db"));
+  using own = new DatabaseSync(join(folder, "state.db"));
+  other.exec("begin immediate");
+  const locked = thrownBy(() => own.exec("begin immediate"));
+  const message: unknown = expect.stringContaining("another program holds a lock");
+  expect(fatalDataFailure(locked, folder)).toMatchObject({ code: "HS_DATA_UNSUITABLE", message, exit: 74 });
 });
