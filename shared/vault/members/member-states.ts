@@ -97,9 +97,12 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
   ];
   const room = roomCure(members.filter(({ id }) => full.includes(id)));
   const troubled = { silent, fresh, damaged, replaced, room, isLost: votes.length < MAJORITY };
-  const harm = areOutOfReach(silent)
-    ? `This is only what ${here} sees. Writes wait unless the primary reaches two that vote`
-    : consequence(votes.length, full.length);
+  // A member whose certificate has expired goes on voting over the connections that are open.
+  const mayVote = votes.length < MAJORITY && silent.some(({ problem }) => distrustIn(problem) !== null);
+  const harm =
+    areOutOfReach(silent) || mayVote
+      ? `This is only what ${here} sees. Writes wait unless the primary reaches two that vote`
+      : consequence(votes.length, full.length);
   return {
     isBad: true,
     text: `${count}: ${reasons.join("; ")}. ${harm}`,

@@ -107,6 +107,14 @@ describe("the doctor, about the members of the vault", () => {
     expect(found?.mend).toMatch(/^check the network of this machine first: .*, start hotspare member --id host-b/);
   });
 
+  it("does not claim that writes wait while a member with an expired certificate may still have connections", () => {
+    const expired = member("host-b", "silent", { problem: "certificate has expired" });
+    const members = [member("host-a"), expired, member("proxy-3", "silent")];
+    expect(memberFindings(facts({ members }))[0]?.text).toMatch(
+      /Writes wait unless the primary reaches two that vote$/,
+    );
+  });
+
   it("sends people to the members whose certificates have expired", () => {
     const expired = { problem: "certificate has expired" };
     const members = [member("host-a"), member("host-b", "silent", expired), member("proxy-3", "silent", expired)];
