@@ -40,6 +40,7 @@ import { runningText } from "../jobs/job-problems.ts";
 import { readJobs } from "../jobs/pool-jobs.ts";
 import type { PoolId } from "../../../shared/ids.ts";
 import { withClient } from "../cluster/with-client.ts";
+import { readUpLogs } from "../cluster/machine/up-logs.ts";
 
 type Sockets = Pick<NodeSockets, "admin" | "control">;
 
@@ -84,6 +85,7 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
     own,
     outgoingPorts: readOutgoingPorts(),
     ...units,
+    up: readUpLogs(file),
     version: programVersion(),
     runtime: process.versions.node,
     status,

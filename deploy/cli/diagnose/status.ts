@@ -30,6 +30,7 @@ import { mayBeCutOff } from "../../../proxy/status/findings/judged-view.ts";
 import { awaitsProgram, onlyAtText } from "../../../proxy/status/findings/pool-findings.ts";
 import type { ClusterSnapshot } from "../cluster/cluster-client.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
+import { readUpLogs, type UpFacts } from "../cluster/machine/up-logs.ts";
 
 interface StatusOptions extends CommandOptions {
   readonly watch?: true;
@@ -62,7 +63,8 @@ async function run(config: Config, { watch, json }: StatusOptions, context: Comm
   let unconfigured: readonly UnconfiguredPool[] | null = null;
   const askNodes = async (): Promise<readonly [ClusterStatus, readonly UnconfiguredPool[]]> => {
     const asked = await clusterStatus(config, { sockets, clock: context.clock, snapshot });
-    const status = withDisks(asked, await readDisks(config, own, readMachine(config, own), context.clock));
+    const disks = await readDisks(config, own, readMachine(config, own), context.clock);
+    const status = withLastErrors(withDisks(asked, disks), readUpLogs(config));
     // Once is enough: the configuration of this command stays the same, and the share has other work.
     return [status, (unconfigured ??= await lostPools(config, status, own, context))];
   };
@@ -99,6 +101,16 @@ function withDisks(status: ClusterStatus, disks: readonly DiskFacts[]): ClusterS
   return { ...status, hosts };
 }
 
+/** Nor can a host that could not load its application. If no node runs, the error may have been corrected since. */
+function withLastErrors(status: ClusterStatus, up: UpFacts | undefined): ClusterStatus {
+  if (status.source === "nobody") return status;
+  const hosts = status.hosts.map((host) => {
+    const error = host.health === "up" ? undefined : up?.lastErrors.get(host.id);
+    return error === undefined ? host : { ...host, alarms: [...host.alarms, `its last error: ${error}`] };
+  });
+  return { ...status, hosts };
+}
+
 /** Returns `null` if this machine lacks the secret or a certificate. */
 async function snapshotIfSigned(config: Config, context: CommandContext): Promise<ClusterSnapshot | null> {
   try {
@@ -120,12 +132,17 @@ const toldApart = ({ hosts, proxies }: Config, own: ReadonlySet<string>): Readon
   own.size === hosts.length + proxies.length ? new Set() : own;
 
 /** Sets the exit code. @throws {HotspareError} HS_UNREACHABLE, HS_POOL_UNSERVED. */
-function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
+function refuse(config: Config, status: ClusterStatus): void {
+  const { proxies, hosts, tls } = config;
   const { pools, source } = status;
   if (source === "nobody") {
     const addresses = [...proxies.map(({ admin }) => admin), ...hosts.map(({ control }) => control)];
     const address = addresses.map(formatAddress).join(", ");
-    throw new HotspareError("HS_UNREACHABLE", { what: "any node", address, reason: silenceText(status) });
+    throw new HotspareError("HS_UNREACHABLE", {
+      what: "any node",
+      address,
+      reason: silenceText(status, readUpLogs(config)),
+    });
   }
   const unserved = pools.find((pool) => !isAsWanted(pool));
   if (!unserved) {
@@ -146,13 +163,13 @@ function refuse({ proxies, hosts, tls }: Config, status: ClusterStatus): void {
 }
 
 /** A node whose TLS handshake fails is running, and a restart would not help it. One that answers late may only be busy. */
-function silenceText(status: ClusterStatus): string {
+function silenceText(status: ClusterStatus, up: UpFacts | undefined): string {
   const running = untrustedHost(status);
   if (running !== undefined)
     return `${running.id} listens, but the connection fails: ${running.reason}. Run hotspare doctor`;
   const late = status.hosts.find(({ reason }) => LATE.test(reason ?? ""));
   return late === undefined
-    ? "none of them answers"
+    ? `none of them answers${up === undefined ? "" : `. To start them, run ${up.command}`}`
     : `${late.id} accepts connections, but does not answer in time. The machines may only be busy: run hotspare doctor before you restart anything`;
 }
 

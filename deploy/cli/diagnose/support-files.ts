@@ -1,7 +1,7 @@
 /** Defines the files of a support bundle, each with the function that collects it. If that fails, the file contains the reason. */
 import { spawn } from "node:child_process";
 import { open, readdir, stat } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, join } from "node:path";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { isFolder, placeLabel } from "../../../shared/vault/vault-place.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
@@ -11,6 +11,7 @@ import { withTimeout } from "../../../shared/deadline.ts";
 import type { Address } from "../../../shared/net/address.ts";
 import { askNode } from "../cluster/ask-json.ts";
 import { dialledProxies } from "../cluster/dialled-proxies.ts";
+import { logFolderOf } from "../cluster/machine/up-logs.ts";
 
 export interface SupportFile {
   readonly name: string;
@@ -132,7 +133,7 @@ async function listFolder(directory: string): Promise<string> {
 // --- Logs -------------------------------------------------------------------------------------------------------------
 
 async function logFiles({ config, logs }: SupportParts, context: CommandContext): Promise<readonly SupportFile[]> {
-  const folder = logs ?? join(dirname(config.file), "logs");
+  const folder = logs ?? logFolderOf(config);
   const names = await readdir(folder).catch((error: unknown) => {
     // The folder was not named explicitly, so it may be absent.
     if (logs === null) return [];

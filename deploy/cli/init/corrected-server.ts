@@ -1,12 +1,13 @@
 /** A command of `--run` in the place of one with a typo, or of `--app`. Another command for a server that has run may be a mistake itself. */
 import { existsSync, readFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
 import type { Env } from "../../../shared/config/env-substitution.ts";
 import { placedCommand, runText } from "../../../shared/config/server-folder.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { editText, lockAndEditConfig, setKey } from "../../../shared/live-config/write-config.ts";
 import { clusterFileName, poolsFolder } from "../../../shared/vault/layout.ts";
 import { literally, withServer, type ServerOptions } from "./chosen-app.ts";
+import { logOf } from "../cluster/machine/up-logs.ts";
 
 export interface CorrectedServer {
   readonly before: string;
@@ -41,7 +42,7 @@ export function serverForApp({ file, pools, vault }: Config, options: ServerOpti
 
 /** Logs that were deleted, cut or have only warnings prove nothing. */
 function hasNeverAnswered({ file, hosts }: Config): boolean {
-  const logs = hosts.map(({ id }) => join(dirname(file), "logs", `${id}.log`));
+  const logs = hosts.map(({ id }) => logOf({ file }, id));
   if (logs.some((log) => existsSync(`${log}.old`))) return false;
   const texts = logs.filter((log) => existsSync(log)).map((log) => readFileSync(log, "utf8"));
   const has = (message: string): boolean => texts.some((text) => text.includes(`"msg":"${message}"`));

@@ -1,12 +1,13 @@
 /** The members of the vault on this machine, as processes of `hotspare up`. They run before anything needs the vault. */
 import { existsSync, mkdirSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { initCluster } from "../init/init-cluster.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { LocalNode } from "./local-node.ts";
+import { logFolderOf, logOf } from "../cluster/machine/up-logs.ts";
 
 const STOP_WAIT_MS = 10_000;
 
@@ -27,8 +28,7 @@ export async function startLocalMembers(
   // Members need the secret.
   await initCluster({ file, template: "", env, random, clock });
   const here = await nodesOnThisMachine(config, thisMachine(clock));
-  const logs = join(dirname(file), "logs");
-  mkdirSync(logs, { recursive: true });
+  mkdirSync(logFolderOf(config), { recursive: true });
   const members = config.vault.members
     .filter(({ id }) => here.size === 0 || here.has(id))
     .map(
@@ -37,12 +37,12 @@ export async function startLocalMembers(
           id,
           kind: "member",
           config: file,
-          log: join(logs, `${id}-member.log`),
+          log: logOf(config, `${id}-member`),
           program,
           env,
           clock,
           line: () => undefined,
-          ended: ({ how }) => warn(`hotspare: the vault's member ${id} ${how}. See ${join(logs, `${id}-member.log`)}`),
+          ended: ({ how }) => warn(`hotspare: the vault's member ${id} ${how}. See ${logOf(config, `${id}-member`)}`),
         }),
     );
   for (const member of members) member.start();

@@ -2,7 +2,7 @@
  * One run of `hotspare up`: prepares the folder, starts the nodes, prints the addresses, optionally writes load, and
  * stops in order. It never leaves a process behind.
  */
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { sleep, type Clock } from "../../../shared/clock.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, reasonOf } from "../../../shared/errors.ts";
@@ -27,6 +27,7 @@ import { UpReport, withShortPaths } from "./up-report.ts";
 import { deletedCluster, hasServerData, isDeleted } from "./damaged-folder.ts";
 import { findSuccessors, findUnanswered, haveStandbysNoCode } from "./watch/find-successors.ts";
 import { watchedFolders, watchFiles } from "./watch/watched-files.ts";
+import { logFolderOf } from "../cluster/machine/up-logs.ts";
 
 export interface UpOptions extends FolderOptions, ServerOptions, JsonOption {
   readonly watch?: true;
@@ -157,7 +158,7 @@ class LocalRun {
   }
 
   get #logs(): string {
-    return join(dirname(this.#config.file), "logs");
+    return logFolderOf(this.#config);
   }
 
   /** Hides the proxies' events until a host serves, because they only report missing hosts. */

@@ -7,6 +7,7 @@ import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
 import { isPortFree } from "../init/check-ports.ts";
+import { nodeAt } from "../cluster/machine/other-cluster.ts";
 
 export interface StartingNodes {
   readonly hosts: Config["hosts"];
@@ -23,7 +24,9 @@ export async function nodesToStart(config: Config, clock: Clock): Promise<Starti
   const [hosts, proxies] = [config.hosts.filter(isHere), config.proxies.filter(isHere)];
   const running = hosts.filter(({ data }) => isInUse(data));
   const isServed = (await Promise.all(proxies.map(({ listen }) => isPortFree(listen)))).includes(false);
-  if (running.length > 0 && (isServed || running.length === hosts.length))
+  // All hosts may be between two starts, as while the application cannot be loaded.
+  const hasOwnProxy = isServed && nodeAt(proxies.map(({ listen }) => listen))?.file === config.file;
+  if (hasOwnProxy || (running.length > 0 && (isServed || running.length === hosts.length)))
     throw runsAlready(config, { hosts, proxies });
   const away = [...config.hosts, ...config.proxies].filter((node) => !isHere(node));
   const addresses = away.map(({ id, advertise }) => `${id} (${advertise.host})`);

@@ -9,6 +9,7 @@ import { firstRequest } from "./first-request.ts";
 import type { LoadCounts, LoadProof } from "./load.ts";
 import type { LogSummary } from "../events/summary.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
+import { commandLine } from "../terminal/command-line.ts";
 
 export class UpReport {
   readonly #context: CommandContext;
@@ -78,7 +79,7 @@ export class UpReport {
     const { bold } = createColors(this.#context.colours);
     return [
       ...(look.length > 0 ? [`Open ${bold(look.join(" or "))}, or:`] : ["To see its state:"]),
-      `  ${this.#selfText()} status --config ${quote(placeOf(file))}`,
+      `  ${this.#selfText()} status --config ${commandLine(placeOf(file))}`,
       "Ctrl-C stops it. The next start uses the same data.",
     ];
   }
@@ -88,7 +89,7 @@ export class UpReport {
     const main = this.#context.program.at(-1) ?? "";
     // In a checkout npx would first build the package again, without a word.
     if (this.#context.env["npm_package_name"] === "hotspare") return "npm run -s hotspare --";
-    return main.endsWith(".ts") ? `node ${quote(placeOf(main))}` : "npx hotspare";
+    return main.endsWith(".ts") ? commandLine("node", placeOf(main)) : "npx hotspare";
   }
 
   #say(json: Readonly<Record<string, unknown>>, text: string): void {
@@ -120,7 +121,3 @@ function placeOf(path: string): string {
   const short = relative(process.cwd(), path);
   return short.startsWith("..") ? path : short;
 }
-
-/** Quotes for a shell. */
-const quote = (path: string): string =>
-  /^[\w./:@-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`;

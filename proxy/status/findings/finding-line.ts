@@ -24,8 +24,8 @@ export interface Links {
 export const trouble = {
   /** The node is not there for the others, or takes no messages from here. */
   node: (id: string): string => `node ${id}`,
-  /** The process of the host has ended at its start. */
-  unstarted: (host: string): string => `${host} did not start`,
+  /** The process of the node has ended at its start, or nobody has started it. */
+  unstarted: (node: string): string => `${node} did not start`,
   unwritable: (host: string): string => `${host} cannot write to the vault`,
   /** The machine of the host does not have the vault. */
   unmounted: (host: string): string => `no vault beside ${host}`,

@@ -17,6 +17,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { PORTS_IN_BLOCK } from "../../../deploy/cli/init/local-cluster.ts";
 import type { View } from "../../../proxy/status/status-view.ts";
+import { systemClock } from "../../../shared/system-clock.ts";
 import { until } from "../../until.ts";
 import { hotspare, type Shown } from "../console.ts";
 import { MAIN } from "../../program.ts";
@@ -384,6 +385,34 @@ test("up --watch starts the changed code as soon as a mistake in the configurati
   await until(() => up.events().some(({ text }) => text?.includes("so the serving host goes on")));
   writeFileSync(file, good);
   await until(async () => (await (await fetch(url("/"))).text()) === "two");
+});
+
+test("status, doctor and a second up say why an application does not run, and how a stopped cluster starts", async () => {
+  const app = join(base, "app.mjs");
+  writeFileSync(app, `import "nothing-there";\nexport default async () => {};\n`);
+  const up = startUp("--port", String(port), "--app", app, "--watch");
+  await until(
+    async () =>
+      up.says(/ended with exit code/) && (await fetch(`http://127.0.0.1:${port + 10}/live`).catch(() => null)) !== null,
+  );
+  const ask = (command: string): Promise<Shown> => hotspare([command, "--config", up.config], { clock: systemClock });
+  const cause = `Cannot load the application ${app}: Cannot find package 'nothing-there'`;
+  // A host answers for a moment at each of its starts.
+  await until(async () => (await ask("status")).out.includes(`its last error: ${cause}`));
+  await until(async () =>
+    (await ask("doctor")).err.includes(`up: host-a, host-b, host-c ended with an error: ${cause}`),
+  );
+  const second = startUp("--watch");
+  expect([await second.exit(), second.err]).toEqual([69, expect.stringContaining("this cluster runs already")]);
+
+  up.signal("SIGTERM");
+  await up.exit();
+  const [stopped, doctor] = [await ask("status"), await ask("doctor")];
+  expect(stopped.out).not.toContain(cause);
+  expect(stopped.err).toContain(`To start them, run hotspare up --folder ${up.folder}`);
+  expect(doctor.out.match(/^error.*\n.*/gm)).toEqual([
+    `error    up: no node of this cluster runs on this machine\n           fix: run hotspare up --folder ${up.folder}`,
+  ]);
 });
 
 test.each([

@@ -16,6 +16,7 @@ import { portFindings } from "./port-findings.ts";
 import { secretFindings } from "./secret-findings.ts";
 import { serviceFindings } from "./service-findings.ts";
 import { unitFindings } from "./unit-findings.ts";
+import { upFindings } from "./up-findings.ts";
 import { isUnheard } from "./evidence/trust.ts";
 import { memberFindings, vaultFindings } from "./vault-findings.ts";
 import { beforeMove, moveFinding, otherVault } from "./evidence/vault-move.ts";
@@ -39,6 +40,7 @@ const CHECKS = [
   listenerFindings,
   portFindings,
   unitFindings,
+  upFindings,
   addressFindings,
   clockFindings,
   memberFindings,

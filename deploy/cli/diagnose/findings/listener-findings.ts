@@ -198,7 +198,8 @@ function refusalFinding(
           follows: [
             [
               ...(own.has(id) ? [] : [trouble.network]),
-              ...(key === "control" ? [trouble.disk(id), trouble.vault, trouble.unstarted(id)] : []),
+              ...(key === "control" ? [trouble.disk(id), trouble.vault] : []),
+              trouble.unstarted(id),
             ],
           ],
         },

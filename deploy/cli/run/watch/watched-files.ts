@@ -8,6 +8,7 @@ import { linesIn } from "../../../../shared/local-files.ts";
 import { firstFolderOf, placedCommand } from "../../../../shared/config/server-folder.ts";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { importedFiles, onlyReads } from "../../process/imported-files.ts";
+import { logFolderOf } from "../../cluster/machine/up-logs.ts";
 
 /** Files that a program runs. It may write others itself, which must not start it anew. */
 const CODE = new Set([
@@ -55,7 +56,7 @@ export async function watchFiles(
 ): Promise<() => Promise<void>> {
   const { file, hosts, pools, vault } = config;
   const data = [...hosts.map((host) => host.data), ...pools.map((pool) => pool.data)].filter((place) => place !== null);
-  const ignored = [join(dirname(file), "logs"), vault.directory, ...data];
+  const ignored = [logFolderOf(config), vault.directory, ...data];
   const isIgnored = (path: string, folder: string): boolean =>
     ignored.some((place) => path === place || path.startsWith(place + sep)) ||
     path

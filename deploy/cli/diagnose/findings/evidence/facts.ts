@@ -12,6 +12,7 @@ import type { ClusterStatus } from "../../../cluster/cluster-status.ts";
 import type { UnconfiguredPool } from "../../../../../host/vault/unconfigured-pools.ts";
 import type { Difference } from "../../../cluster/copies/config-differences.ts";
 import type { RefusalCause } from "./refusal-cause.ts";
+import type { UpFacts } from "../../../cluster/machine/up-logs.ts";
 
 /** Why a node takes no signed message from here. */
 export interface Refusal {
@@ -174,6 +175,8 @@ export interface DoctorFacts {
   readonly disabledUnits?: readonly string[];
   /** By the name of a unit on this machine: why its last start has failed. */
   readonly startFailures?: ReadonlyMap<string, string>;
+  /** Only for a cluster that `hotspare up` has run. */
+  readonly up?: UpFacts | undefined;
   /** Of this command. */
   readonly version: string;
   readonly runtime: string;
