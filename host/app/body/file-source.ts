@@ -12,6 +12,8 @@ export const misuse = (reason: string): HotspareError => new HotspareError("HS_W
 
 const READ_BEFORE =
   "this stream was read before, as by `part.toBuffer()`, a hash or the parser of its content type. Pass those bytes. To store without that copy, pass an unread `part.file`, or register a parser that leaves the body alone";
+const UNPARSED =
+  "Is an `await` missing, as before `request.file()`? For a body that the host does not parse, pass `request.raw`";
 const AS_JSON = "To store data as JSON, pass `JSON.stringify(data)`";
 
 /** @throws {HotspareError} HS_WRITE_MISUSE, at once or during the stream; HS_FILE_TOO_LARGE during the stream */
@@ -22,7 +24,7 @@ export function bytesOf(source: unknown): AsyncIterable<Uint8Array> {
   if (source instanceof Blob) return piecesOf(source.stream(), false);
   if (!hasPieces(source))
     throw misuse(
-      `a file must be a stream, bytes or a text, such as \`part.file\`, and got ${kindOf(source)}. ${AS_JSON}`,
+      `a file must be a stream, bytes or a text, such as \`part.file\`, and got ${kindOf(source)}. ${source === undefined ? UNPARSED : AS_JSON}`,
     );
   if (source instanceof Readable) checkReadable(source);
   return piecesOf(source, Readable.isDisturbed(source as Readable));

@@ -684,6 +684,7 @@ export default (async (app, options) => {
     const place = { folder: "f", path: "p", type: "text/plain" };
     const wrong = [
       pool.files.store({ filename: "a.txt" } as never),
+      pool.files.store(undefined as never),
       put({ ...place, path: 7 }, content),
       put(place, Buffer.from("x")),
     ];

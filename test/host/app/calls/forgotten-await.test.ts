@@ -434,6 +434,7 @@ it("an application may answer unknown routes itself", async () => {
 it("wrong values for files are named", async () => {
   expect(await (await fetch(`${careless.address}/wrong-files`, { method: "POST" })).json()).toEqual([
     expect.stringContaining("a file must be a stream"),
+    expect.stringMatching(/Is an `await` missing.* pass `request\.raw`/),
     expect.stringContaining("The path of a file must be a text"),
     expect.stringContaining("what pool.files.store has returned"),
   ]);
