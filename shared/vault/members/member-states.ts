@@ -84,8 +84,15 @@ export function membersRemark(members: readonly MemberState[], here = "this mach
     return { isBad: false, text: `${count}: ${votes.join(", ")}`, mend: null };
   if (fresh.length === MEMBERS && damaged.length === 0)
     return { isBad: true, text: `${count}: all have empty disks`, mend: ALL_EMPTY };
+  const unheard = `no answer from ${silent.map((one) => `${one.id} (${one.problem})`).join(", ")}`;
+  // During an installation the machines start one after the other.
+  if (fresh.length > 0 && fresh.length + silent.length === MEMBERS && damaged.length === 0 && !areOutOfReach(silent)) {
+    const empty = fresh.map((id) => `${id} has a new, empty disk`).join("; ");
+    const text = `${count}: ${unheard}; ${empty}. A new vault needs all three, and one that has served needs two that vote`;
+    return { isBad: true, text, mend: `${silent.map(startOf).join(" and ")}. Then, ${ALL_EMPTY}` };
+  }
   const reasons = [
-    ...(silent.length === 0 ? [] : [`no answer from ${silent.map((one) => `${one.id} (${one.problem})`).join(", ")}`]),
+    ...(silent.length === 0 ? [] : [unheard]),
     ...fresh.map((id) =>
       damaged.includes(id)
         ? `${id} has found its files damaged, and has put them aside`

@@ -1,5 +1,5 @@
 /** A machine without a secret or certificate that it can use asks no member of the vault, and must not call them dead. */
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { membersRemark, memberStates } from "../../../../shared/vault/members/member-states.ts";
 import type { MembersPlace } from "../../../../shared/vault/members-place.ts";
 import { LocalMembers } from "./local-members.ts";
@@ -7,6 +7,18 @@ import { LocalMembers } from "./local-members.ts";
 let members: LocalMembers;
 beforeAll(async () => void (members = await LocalMembers.start()));
 afterAll(() => members.close());
+
+test("a member that has not started yet is named as what a new vault waits for", async () => {
+  const fresh = await LocalMembers.startNew();
+  onTestFinished(() => fresh.close());
+  await fresh.stop(fresh.ids[2]!);
+  const links = fresh.connect();
+  await Promise.all(links.map(({ tried }) => tried));
+  expect(membersRemark(memberStates(links))).toMatchObject({
+    text: expect.stringMatching(/no answer from m-3 .* A new vault needs all three/),
+    mend: expect.stringMatching(/^start hotspare member --id m-3\. Then, if the cluster is new, run hotspare init/),
+  });
+});
 
 const ABSENT = "/absent/file";
 
