@@ -92,6 +92,13 @@ export const NOT_INSTALLED = "the program is missing on this machine";
 export const missingProgram = (report: Running | null): string | null =>
   report?.workerProblem?.startsWith(NOT_INSTALLED) === true ? report.workerProblem : null;
 
+/** How a primary begins to say it. */
+export const OPEN_TRANSACTION = "the program keeps a transaction open";
+
+/** Returns what the primary says of it; `null`: it has seen none. Each takeover loses what the program has answered there. */
+export const openTransaction = (report: Running | null): string | null =>
+  report?.workerProblem?.includes(OPEN_TRANSACTION) === true ? report.workerProblem : null;
+
 export const NOT_LOADED = "the program starts only at a takeover: start: loaded is only for Node.js";
 
 export const KEEPS_NOTHING =

@@ -5,9 +5,11 @@ import { safeText } from "../terminal/safe-text.ts";
 import type { PoolForecast } from "./forecast.ts";
 import type { Pause } from "./pause-forecast.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
+import { OPEN_TRANSACTION } from "../../../shared/wire/program-report.ts";
 
 export function forecastText(forecasts: readonly PoolForecast[], entries: readonly string[]): string {
-  const lost = "No acknowledged write would be lost. This command changed nothing.";
+  const isOpen = forecasts.some(({ remarks }) => remarks.some((remark) => remark.includes(OPEN_TRANSACTION)));
+  const lost = `${isOpen ? "The writes of the open transaction" : "No acknowledged write"} would be lost. This command changed nothing.`;
   return [...forecasts.map(poolText), ...(entries.length > 0 ? [entries.join("\n")] : []), lost].join("\n\n");
 }
 
@@ -22,7 +24,7 @@ function poolText(pool: PoolForecast): string {
     headline(pool),
     plainTable(["host", "is", "because"], rows),
     ...(failsOver ? [agreement.text] : []),
-    ...remarks,
+    ...remarks.map((remark) => safeText(remark)),
     ...pauses.map((pause) => pauseText(pause, pool)),
   ].join("\n");
 }

@@ -20,7 +20,13 @@ import {
   exportReason,
 } from "../../../shared/formats/revisions/decisions.ts";
 import { soleHostOf, soleHostText } from "../../../shared/formats/revisions/pool-decisions.ts";
-import { failureText, missingProgram, programRank, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import {
+  failureText,
+  missingProgram,
+  openTransaction,
+  programRank,
+  type ProgramReport,
+} from "../../../shared/wire/program-report.ts";
 import type { HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { countVotes, type Voter } from "../../../proxy/core/failover/quorum.ts";
 import { candidates } from "../../../proxy/core/failover/candidates.ts";
@@ -126,7 +132,9 @@ function forecastPool(pool: PoolId, scenario: Course): PoolForecast {
   const lone = soleHostOf(poolDecisions(snapshot.decisions), pool);
   const refused = refusedWrites(snapshot, pool);
   const backlog = successor === null ? null : backlogText(pool, successor, scenario);
+  const open = primary !== null && failsOver ? openTransaction(poolEntryAt(snapshot, primary, pool)) : null;
   const remarks = [
+    ...(open === null ? [] : [open]),
     ...(refused === null ? [] : [stillRefusedText(refused)]),
     ...(rests && failsOver ? ["there is a maintenance: proxies order no takeover until it ends"] : []),
     ...(resting === null ? [] : [`it should not be served: ${resting}`]),

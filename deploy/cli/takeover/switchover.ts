@@ -2,7 +2,7 @@
 import { isKnownLag } from "../../../proxy/status/day-history.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
-import { failureText } from "../../../shared/wire/program-report.ts";
+import { failureText, openTransaction } from "../../../shared/wire/program-report.ts";
 import { findServing, poolEntryAt } from "../cluster/cluster-client.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { handOverPool, mayStillRefuseText, refusedWrites, requireTried, stillRefusedText } from "./hand-over-pool.ts";
@@ -49,7 +49,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const cut = cutEntries(config, order.snapshot, successor, pool);
     const advice = late !== null && order.options.to === undefined ? lateAdvice(pool, successor) : null;
     const shortage = entry?.shortage && `On ${successor} ${entry.shortage}`;
-    const doubts = [late, advice, cut, risk, shortage, workerDoubt(order, pool, successor)].flatMap((text) =>
+    const loss = lossAt(order, pool, from);
+    const doubts = [loss, late, advice, cut, risk, shortage, workerDoubt(order, pool, successor)].flatMap((text) =>
       text ? `${text}. ` : [],
     );
     requireTried(order.snapshot, { pool, to: order.options.to ?? null }, successor);
@@ -71,6 +72,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
       question: `Move pool ${pool} to ${successor}?`,
       effects: [
         `${from} publishes its last commit and steps down. ${successor} serves.`,
+        ...(loss === null ? [] : [`${loss}.`]),
         refused === null
           ? `Writes wait for about ${pauseText(pauseMs)}. ${late ?? "No request fails"}.`
           : `No request waits for long, but ${stillRefusedText(refused)}.`,
@@ -95,8 +97,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
   run: async (order) => {
     const { pool, from, answer } = await handOver(order, { dryRun: false });
     const { successor, fence, pauseMs } = answer;
-    const doubt = workerDoubt(order, pool, successor);
-    if (doubt !== null && !order.options.json) order.context.warn(`warning: ${doubt}`);
+    for (const doubt of [lossAt(order, pool, from), workerDoubt(order, pool, successor)])
+      if (doubt !== null && !order.options.json) order.context.warn(`warning: ${doubt}`);
     const refused = refusedWrites(order.snapshot, pool);
     const writes = refused === null ? `writes waited for ${Math.round(pauseMs)} ms` : mayStillRefuseText(refused);
     return {
@@ -111,6 +113,12 @@ export const switchoverCommand = operationCommand(switchover);
 /** Returns why other hosts come before this one, although it can take over; `null`: its program has not failed there. */
 const failureAt = (order: Order, pool: PoolId, id: string): string | null =>
   failureText(poolEntryAt(order.snapshot, id, pool), "there");
+
+/** The move goes on, because it is the cure: each further write of that program would be lost, too. */
+const lossAt = (order: Order, pool: PoolId, primary: string): string | null =>
+  openTransaction(poolEntryAt(order.snapshot, primary, pool)) === null
+    ? null
+    : `On ${primary} the program has left a transaction open. A move discards its writes, also those that it has answered`;
 
 /** Such a host serves requests, so the move goes on, but its jobs may stop. */
 function workerDoubt(order: Order, pool: PoolId, id: string): string | null {

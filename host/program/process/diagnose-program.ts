@@ -6,7 +6,7 @@ import type { ProgramHealth } from "./program-health.ts";
 import { endWriterText, otherWriters, type OtherWriter } from "./other-writers.ts";
 import { openTransactionOf, problemOfDatabase, processesBelow } from "./program-problem.ts";
 import type { ProgramProcess } from "./program-process.ts";
-import { HANGS } from "../../../shared/wire/program-report.ts";
+import { HANGS, OPEN_TRANSACTION } from "../../../shared/wire/program-report.ts";
 
 export interface DiagnoseOptions {
   readonly pool: string;
@@ -101,7 +101,7 @@ async function findTransaction(
     looks = file === null ? 0 : looks + 1;
     if (looks < (requests.size === 0 ? TRANSACTION_LOOKS : LOOKS_BESIDE_REQUEST)) continue;
     const where = requests.size === 0 ? "outside of any request" : "beside a request that it has not answered";
-    const problem = `the program keeps a transaction open in ${file}, ${where}. What it writes there is lost unless it commits: is a rollback missing after an error?`;
+    const problem = `${OPEN_TRANSACTION} in ${file}, ${where}. What it writes there is lost unless it commits: is a rollback missing after an error?`;
     health.found(problem, 2 * TRANSACTION_LOOK_MS);
   }
 }

@@ -6,7 +6,7 @@ import { stripVTControlCharacters } from "node:util";
 import type { FastifyBaseLogger } from "fastify";
 import type { Clock } from "../../../shared/clock.ts";
 import { RestartBackoff, WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
-import { KEEPS_NOTHING, type ProgramReport } from "../../../shared/wire/program-report.ts";
+import { KEEPS_NOTHING, OPEN_TRANSACTION, type ProgramReport } from "../../../shared/wire/program-report.ts";
 import { FailedWrites } from "../../app/calls/failed-writes.ts";
 import { FailedRequests, type ServerAnswer } from "./failed-requests.ts";
 import { LastError } from "./last-error.ts";
@@ -310,6 +310,8 @@ export class ProgramHealth {
   /** Reports why the program cannot work, for so long. */
   found(problem: string, forMs: number): void {
     if (this.#cause !== problem) this.#options.log.warn({ reason: problem }, "the program cannot work like this");
+    // That explains why its data does not change.
+    if (problem.startsWith(OPEN_TRANSACTION)) this.#idleWrites = null;
     this.#found = { problem, untilMs: this.#options.clock.monotonicMs() + forMs };
   }
 

@@ -262,6 +262,21 @@ describe("the forecast of how long writes would wait", () => {
     expect(text).not.toContain("writes wait");
   });
 
+  test.each([
+    ["host-a", "The writes of the open transaction would be lost."],
+    ["host-b", "No acknowledged write would be lost."],
+  ])("names the loss of an open transaction only if its host dies, here %s", (killed, expected) => {
+    const scenario = situationOf([killed]);
+    const workerProblem = "the program keeps a transaction open in app.db, outside of any request";
+    const hosts = scenario.snapshot.hosts.map((reply): HostReply => {
+      if (reply.report === null || reply.host.id !== "host-a") return reply;
+      const pools = reply.report.pools.map((entry) => ({ ...entry, workerProblem }));
+      return { ...reply, report: { ...reply.report, pools } };
+    });
+    const text = forecastText(forecast({ ...scenario, snapshot: { ...scenario.snapshot, hosts } }), []);
+    expect(text.split("\n").at(-1)).toBe(`${expected} This command changed nothing.`);
+  });
+
   test("rests on the median of past takeovers, or on the successor's share", () => {
     const took = (total: number) => ({ receipt: { type: "receipt", receipt: { phases: { total } } } }) as never;
     expect(medianOf([took(10), took(900), took(30), { receipt: null }])).toMatchObject({ ms: 30 });

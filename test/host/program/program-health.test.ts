@@ -221,6 +221,15 @@ test("the report of a program notices after many requests without a write that t
   expect(health.report).toEqual({ state: "answers" });
 });
 
+test("a program with an open transaction is not told that its data is elsewhere", () => {
+  health.started();
+  health.answered();
+  for (let count = 0; count < 20; count += 1) health.noted(false);
+  health.found("the program keeps a transaction open in app.db, outside of any request", 8000);
+  for (let count = 0; count < 30; count += 1) health.noted(false);
+  expect(health.report).toEqual({ state: "answers" });
+});
+
 test("a server that ends silently is not blamed on an old error, or on that of another process", async () => {
   health.started();
   for (const at of [7, 20])
