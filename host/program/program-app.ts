@@ -168,7 +168,7 @@ class ProgramAnswers {
       ),
     );
     if (begun === null) {
-      health.heard({ ...asked, status: 502 });
+      health.heard({ ...asked, status: 502, isBrokenOff: true });
       return sendWhole(reply, brokenOff(0));
     }
     const { response } = begun;
@@ -279,7 +279,8 @@ class ProgramAnswers {
         return { ...brokenOff(keepMs), isStored: !isPart };
       });
       awaited = "other";
-      if (await ends({ status: answer.status, line: watched.line, sentMs })) throw new Unanswered();
+      const heard = { status: answer.status, line: watched.line, sentMs, isBrokenOff: isBrokenOff(answer) };
+      if (await ends(heard)) throw new Unanswered();
       await scan();
       const hasWritten = await gate.answer(writer, { ...answer, request: watched.line });
       if (answer.status < 400) health.noted(hasWritten);

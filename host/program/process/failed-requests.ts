@@ -8,6 +8,8 @@ export interface ServerAnswer {
   readonly line: string;
   /** When the server got the request. */
   readonly sentMs: number;
+  /** The status is the host's, because the response of the server was missing or incomplete. */
+  readonly isBrokenOff?: boolean;
 }
 
 /** Many programs print the error after their answer. */
@@ -18,6 +20,7 @@ const GAP_MS = 1000;
 /** A server prints an error just before it responds with it. */
 const EARLY_MS = 300;
 const MAX_NAMED_ERRORS = 3;
+const BROKEN_OFF = "The server gave no complete response: it closed the connection, or its content-length was wrong";
 
 export class FailedRequests {
   readonly #clock: Clock;
@@ -51,7 +54,7 @@ export class FailedRequests {
   #tell(): void {
     const failed = this.#failed.splice(0);
     this.#toldMs = this.#clock.monotonicMs();
-    for (const [line, { status, sentMs, untilMs }] of new Map(failed.map((one) => [one.line, one]))) {
+    for (const [line, { status, sentMs, untilMs, isBrokenOff }] of new Map(failed.map((one) => [one.line, one]))) {
       const errors = this.#errors.filter(({ atMs }) => atMs >= sentMs && atMs <= untilMs).map(({ text }) => text);
       const isAlone =
         this.#lastUntilMs < sentMs &&
@@ -65,7 +68,11 @@ export class FailedRequests {
           : "";
       const [method, path] = line.split(" ");
       this.#log.warn(
-        { method, path, reason: `status ${status}. ${errorsText(errors, isAlone)}${doubt}` },
+        {
+          method,
+          path,
+          reason: `status ${status}. ${isBrokenOff && errors.length === 0 ? BROKEN_OFF : errorsText(errors, isAlone)}${doubt}`,
+        },
         "a request failed",
       );
     }

@@ -311,6 +311,14 @@ test("the log leaves out an error from before the request", async () => {
   expect(told).toEqual([expect.not.stringContaining("mail")]);
 });
 
+test("the log says that a silent server has left its response incomplete", async () => {
+  const told = await toldAfter(async () => {
+    health.heard({ line: "POST /a", status: 502, sentMs: clock.monotonicMs(), isBrokenOff: true });
+    await clock.pass(1);
+  });
+  expect(told).toEqual([expect.stringMatching(/^POST \/a status 502\. .*no complete response.*content-length/)]);
+});
+
 test("the log names the exception with which a Python server has broken a request off", async () => {
   const told = await toldAfter(async () => {
     const sentMs = clock.monotonicMs();
