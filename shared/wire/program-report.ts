@@ -102,7 +102,7 @@ export const openTransaction = (report: Running | null): string | null =>
 export const NOT_LOADED = "the program starts only at a takeover: start: loaded is only for Node.js";
 
 export const KEEPS_NOTHING =
-  "the program writes nothing to its data folder: what it keeps elsewhere is gone after a takeover. Let it use $DATA";
+  "the program writes nothing to its data folder. If its requests should write, a commit is missing, or it keeps data outside $DATA, which a takeover loses";
 
 const GIB = 1024 ** 3;
 const MIB = 1024 ** 2;

@@ -214,7 +214,7 @@ test("the report of a program notices after many requests without a write that t
   expect(health.report).toEqual({ state: "answers" });
   health.noted(false);
   expect(programRemarks(health.report, "host-a")).toEqual([
-    expect.stringContaining("writes nothing to its data folder"),
+    expect.stringMatching(/writes nothing to its data folder\. If its requests should write, a commit is missing/),
   ]);
   health.noted(true);
   for (let count = 0; count < 30; count += 1) health.noted(false);
