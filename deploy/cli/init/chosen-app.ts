@@ -61,8 +61,17 @@ export function withApp(template: string, app: string | undefined, file: string)
   return `${template}pools:\n  - { id: main, app: ${JSON.stringify(written)} }\n`;
 }
 
-/** @throws {HotspareError} HS_APP_INVALID for the name of a file without its ending, which hosts would take for a package. */
+const OTHER_LANGUAGE = /\.(?:py|rb|php|pl|lua|go|jar|sh)$/;
+
+/**
+ * @throws {HotspareError} HS_APP_INVALID for the name of a file without its ending, which hosts would take for a package, and
+ * for a file in another language.
+ */
 export function refuseBareName(app: string | undefined, file: string): void {
+  if (app !== undefined && OTHER_LANGUAGE.test(app) && existsSync(app)) {
+    const reason = "--app takes JavaScript or TypeScript. Start a server in another language with --run and --data";
+    throw new HotspareError("HS_APP_INVALID", { app, reason });
+  }
   if (app === undefined || app === "spaces" || isAppPath(app)) return;
   const ending = [".ts", ".js", ".mjs"].find((one) => existsSync(`${app}${one}`));
   const folders = createRequire(file).resolve.paths(app) ?? [];

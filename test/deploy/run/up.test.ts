@@ -483,6 +483,13 @@ describe("hotspare up does not begin", () => {
     expect(existsSync(join(base, "data"))).toBe(false);
   });
 
+  test("with a Python file as the application: it names --run, and makes nothing", async () => {
+    const app = join(base, "server.py");
+    writeFileSync(app, "");
+    expect((await up("--app", app)).err).toMatch(/another language with --run and --data \(HS_APP_INVALID\)$/);
+    expect(existsSync(join(base, "data"))).toBe(false);
+  });
+
   test.each(["0", "65511", "x", "-1"])("with the port %s", async (text) => {
     expect(await up("--port", text)).toMatchObject({ code: 64 });
     expect(existsSync(join(base, "data"))).toBe(false);
