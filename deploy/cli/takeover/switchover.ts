@@ -97,8 +97,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
   run: async (order) => {
     const { pool, from, answer } = await handOver(order, { dryRun: false });
     const { successor, fence, pauseMs } = answer;
-    for (const doubt of [lossAt(order, pool, from), workerDoubt(order, pool, successor)])
-      if (doubt !== null && !order.options.json) order.context.warn(`warning: ${doubt}`);
+    const doubt = workerDoubt(order, pool, successor);
+    if (doubt !== null && !order.options.json) order.context.warn(`warning: ${doubt}`);
     const refused = refusedWrites(order.snapshot, pool);
     const writes = refused === null ? `writes waited for ${Math.round(pauseMs)} ms` : mayStillRefuseText(refused);
     return {
@@ -139,7 +139,8 @@ async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly 
     dryRun || to === null
       ? null
       : lateEntries(await askWaitLimits(client, snapshot), to, poolEntryAt(snapshot, to, pool));
-  if (late !== null && !options.json) context.warn(`warning: ${late}`);
+  const loss = dryRun || serving === undefined ? null : lossAt(order, pool, serving);
+  for (const risk of [late, loss]) if (risk !== null && !options.json) context.warn(`warning: ${risk}`);
   const spinner = new Spinner(context, `${serving} ${dryRun ? "asking the hosts" : `moving pool ${pool}`}`);
   const handover = handOverPool(client, snapshot, {
     pool,
