@@ -101,7 +101,7 @@ function withDisks(status: ClusterStatus, disks: readonly DiskFacts[]): ClusterS
   return { ...status, hosts };
 }
 
-/** Nor can a host that could not load its application. If no node runs, the error may have been corrected since. */
+/** Adds the error with which a host of `up` has ended. It adds none if `up` is stopped, because somebody may have corrected it since. */
 function withLastErrors(status: ClusterStatus, up: UpFacts | undefined): ClusterStatus {
   if (status.source === "nobody") return status;
   const hosts = status.hosts.map((host) => {

@@ -310,7 +310,7 @@ export class ProgramHealth {
   /** Reports why the program cannot work, for so long. */
   found(problem: string, forMs: number): void {
     if (this.#cause !== problem) this.#options.log.warn({ reason: problem }, "the program cannot work like this");
-    // That explains why its data does not change.
+    // An open transaction explains why the data does not change, so the host must not blame the folder.
     if (problem.startsWith(OPEN_TRANSACTION)) this.#idleWrites = null;
     this.#found = { problem, untilMs: this.#options.clock.monotonicMs() + forMs };
   }

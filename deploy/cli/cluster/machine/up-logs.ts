@@ -1,4 +1,4 @@
-/** Finds and reads the logs that `hotspare up` keeps beside the configuration. They still speak when a node has ended. */
+/** Finds and reads the logs that `hotspare up` keeps beside the configuration. They say why a node has ended. */
 import { closeSync, existsSync, fstatSync, openSync, readSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Config } from "../../../../shared/config/settings/config.ts";
