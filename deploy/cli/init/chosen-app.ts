@@ -52,6 +52,7 @@ export const missingModules = ({ file, pools }: Pick<Config, "file" | "pools">):
 /** The template with a pool for `app`. @throws {HotspareError} HS_APP_INVALID if its file is absent. */
 export function withApp(template: string, app: string | undefined, file: string): string {
   if (app === undefined) return template;
+  refuseBareName(app, file);
   const path = resolve(app);
   if (isAppPath(app) && !existsSync(path)) {
     throw new HotspareError("HS_APP_INVALID", { app: path, reason: "there is no such file" });
@@ -67,12 +68,13 @@ const OTHER_LANGUAGE = /\.(?:py|rb|php|pl|lua|go|jar|sh)$/;
  * @throws {HotspareError} HS_APP_INVALID for the name of a file without its ending, which hosts would take for a package, and
  * for a file in another language.
  */
-export function refuseBareName(app: string | undefined, file: string): void {
-  if (app !== undefined && OTHER_LANGUAGE.test(app) && existsSync(app)) {
-    const reason = "--app takes JavaScript or TypeScript. Start a server in another language with --run and --data";
+function refuseBareName(app: string, file: string): void {
+  if (OTHER_LANGUAGE.test(app) && existsSync(app)) {
+    const reason =
+      "--app takes JavaScript or TypeScript. hotspare up starts a server in another language with --run and --data";
     throw new HotspareError("HS_APP_INVALID", { app, reason });
   }
-  if (app === undefined || app === "spaces" || isAppPath(app)) return;
+  if (app === "spaces" || isAppPath(app)) return;
   const ending = [".ts", ".js", ".mjs"].find((one) => existsSync(`${app}${one}`));
   const folders = createRequire(file).resolve.paths(app) ?? [];
   if (ending === undefined || folders.some((folder) => existsSync(resolve(folder, app)))) return;

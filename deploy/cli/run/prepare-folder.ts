@@ -17,7 +17,6 @@ import { probeVault } from "../../../shared/vault/probe-vault.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import {
   missingModules,
-  refuseBareName,
   requireApart,
   requireApp,
   requireServer,
@@ -97,7 +96,6 @@ export async function prepareFolder(options: NewCluster, context: CommandContext
   const replaced = isNew ? null : serverForApp(loadConfig(file, env), options);
   const isNewPool = isNew || replaced !== null;
   if (isNewPool) requireApart(options, options.folder);
-  if (isNew) refuseBareName(options.app, file);
   const ports = options.port === undefined ? DEFAULT_PORTS : portBlock(options.port);
   const template = withServer(
     withApp(localClusterText(ports), isNew ? options.app : undefined, file),

@@ -259,6 +259,15 @@ describe("the command init", () => {
     });
   });
 
+  it("refuses a Python file as the application, and makes nothing", async () => {
+    const { file } = cluster();
+    const app = join(folder, "server.py");
+    writeFileSync(app, "");
+    const { err } = await hotspare(["init", "--yes", "--config", file, "--app", app]);
+    expect(err).toContain("another language with --run and --data");
+    expect(existsSync(file)).toBe(false);
+  });
+
   it("first offers the line that keeps the data, where the configuration has lost its application", async () => {
     const { file } = cluster();
     const app = join(folder, "app.ts");
