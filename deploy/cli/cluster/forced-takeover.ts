@@ -23,6 +23,7 @@ import {
   type ClusterSnapshot,
   enteringIn,
 } from "./cluster-client.ts";
+import { discardedWrites } from "./discarded-writes.ts";
 import { rankHosts } from "./rank-hosts.ts";
 
 export interface ForcedTakeover {
@@ -42,6 +43,8 @@ export interface ForcedTakeover {
   readonly unheard: string | null;
   /** Whether a host has records that the vault lacks. */
   readonly isVaultOld: boolean;
+  /** Says which answered writes the journal lacks; `null`: none. */
+  readonly discarded: string | null;
 }
 
 export interface ForcedOrder {
@@ -91,6 +94,7 @@ export function planTakeover(
       ranked,
       entering,
       isVaultOld: snapshot.hosts.some(({ host }) => isBehind(poolEntryAt(snapshot, host.id, pool)?.alarm ?? null)),
+      discarded: discardedWrites(snapshot, [pool])[0] ?? null,
       unheard: serving === null ? unheardPrimary(snapshot, pool) : null,
     };
   const judged = to === null ? ranked : ranked.filter(({ host }) => host === to);
@@ -118,9 +122,14 @@ function wayOut(pool: PoolId, { hosts }: ClusterSnapshot): string {
   return `. Start the host that was primary last. If it is lost for good, run \`${command}\` to see what would be lost with it`;
 }
 
+const OLD_VAULT =
+  "The vault is older than the data of a host, so acknowledged writes may be lost. Run `hotspare doctor` first.";
+const NO_LOSS =
+  "No acknowledged write is lost: the journal contains it, and the new primary reads the journal before it serves.";
+
 /** Returns the consequences for the person who decides. */
 export function consequences(takeover: ForcedTakeover): readonly string[] {
-  const { pool, target, serving, broken, fence, entering, unheard } = takeover;
+  const { pool, target, serving, broken, fence, entering, unheard, isVaultOld, discarded } = takeover;
   const nobody =
     unheard === null
       ? `No host serves pool ${pool}. ${target} would take it over.`
@@ -130,6 +139,7 @@ export function consequences(takeover: ForcedTakeover): readonly string[] {
       ? nobody
       : `${serving} serves pool ${pool} in epoch ${fence?.epoch}${broken === null ? " and answers" : `, but ${broken}`}. It would be deposed, and ${target} would take over. If it is healthy, use \`hotspare switchover\` to move the pool without force.`;
   const { untried } = poolEntryIn(takeover.report, pool) ?? {};
+  const losses = [...(isVaultOld ? [OLD_VAULT] : []), ...(discarded === null ? [] : [`${discarded}.`])];
   return [
     from,
     ...(untried === undefined
@@ -142,9 +152,7 @@ export function consequences(takeover: ForcedTakeover): readonly string[] {
       : [
           `${entering}, and would serve after that. ${target} begins it anew if it has the same application: better wait.`,
         ]),
-    takeover.isVaultOld
-      ? "The vault is older than the data of a host, so acknowledged writes may be lost. Run `hotspare doctor` first."
-      : "No acknowledged write is lost: the journal contains it, and the new primary reads the journal before it serves.",
+    ...(losses.length === 0 ? [NO_LOSS] : losses),
     "The proxies send requests in progress again. If that is impossible, the client learns that the outcome is unknown. Clients that bypass the proxies find out by repeating the request with the same key.",
   ];
 }

@@ -7,7 +7,7 @@ import type { HostConfig } from "../../../shared/config/settings/config.ts";
 import type { Drill } from "../../../shared/formats/drills/drill.ts";
 import { exclusionReason, maintenanceAt } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
-import { brokenProgram, failureText } from "../../../shared/wire/program-report.ts";
+import { brokenProgram, failureText, openTransaction } from "../../../shared/wire/program-report.ts";
 import { releaseOf } from "../../../shared/wire/release-name.ts";
 import { spanText } from "../../../shared/runtime/output/time-text.ts";
 import { isOnlyStarting } from "../../../shared/wire/vault-outage.ts";
@@ -102,7 +102,7 @@ function poolObstacle(forecast: PoolForecast, kind: Drill["kind"], { config, sna
     return `no host would take pool ${pool} over: ${[...remarks, ...reasons].join("; ") || "there is no other one"}`;
   }
   const [now, next] = [poolEntryAt(snapshot, primary, pool), poolEntryAt(snapshot, successor, pool)];
-  const broken = now && brokenProgram(now);
+  const broken = now && (brokenProgram(now) ?? openTransaction(now));
   if (broken !== null) return `pool ${pool} has a problem on ${primary}: ${broken}`;
   const doubt = failureText(next, "there") ?? next?.untried ?? next?.shortage;
   if (doubt !== undefined) return `${successor} would take pool ${pool} over, but ${doubt}`;

@@ -1,6 +1,7 @@
 /** `hotspare node offline`: takes a node offline. The pools of a host move away first. */
 import { floatingAddresses } from "../../../shared/config/floating-addresses.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { discardedWrites, warnOfDiscardedWrites } from "../cluster/discarded-writes.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import { askMembers, membersTrouble } from "../vault-reader/ask-members.ts";
 import { awaitMoved } from "./await-moved.ts";
@@ -36,12 +37,18 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
     const isProxy = look.state.kind === "proxy";
     const needed = neededReason(client.config, id, look);
     const stays = "It takes nothing over and has no vote until it is brought online again, also after a restart.";
+    const losses = discardedWrites(look.snapshot, servedPools(look)).map((loss) => `${loss}.`);
     if (needed === null) {
       const first = isProxy
         ? "It finishes its requests, and clients use the other proxies."
         : `Its pools move to other hosts first. ${lateWithout(await askWaitLimits(client, look.snapshot), id, look.snapshot) ?? "No request fails"}.`;
       const missing = membersTrouble(await askMembers(client.config, order.context));
-      const effects = [first, stays, ...(missing === null ? [] : [`Before you stop a machine: ${missing}.`])];
+      const effects = [
+        first,
+        ...losses,
+        stays,
+        ...(missing === null ? [] : [`Before you stop a machine: ${missing}.`]),
+      ];
       return { question: `Take ${id} offline?`, effects, button: `Take ${id} offline` };
     }
     return {
@@ -50,7 +57,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
         `${needed}.`,
         isProxy
           ? "Clients reach nothing until a proxy is back online."
-          : "Its pools stop after a last checkpoint. Requests fail until a host is back online. No write is lost.",
+          : `Its pools stop after a last checkpoint. Requests fail until a host is back online. ${losses.join(" ") || "No write is lost."}`,
         stays,
       ],
       button: isProxy ? `Take ${id} offline` : `Stop the service, and take ${id} offline`,
@@ -69,6 +76,7 @@ export const nodeOffline: CommandOperation<OfflineOptions> = {
       throw new HotspareError("HS_DECISION_REFUSED", { reason: `${needed}. With --last it is taken offline anyway` });
     const missing = membersTrouble(await askMembers(client.config, context));
     if (missing !== null) context.warn(`Before you stop a machine: ${missing}`);
+    warnOfDiscardedWrites({ ...given, snapshot: look.snapshot }, servedPools(look));
     const outcome = await decideNode(order, { type: "offline", node: id, last: options.last ?? false });
     if (!options.wait) return outcome("in transition", `${id} is going offline`);
     let tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;

@@ -3,6 +3,7 @@ import { bindingOrder, type BalancingMove } from "../../../host/core/policy/bala
 import { hasLongEntries, homeRulesOf } from "../../../shared/wire/home-order.ts";
 import { excludedNodes } from "../../../shared/formats/revisions/decisions.ts";
 import { poolEntryAt, requireAnswer } from "../cluster/cluster-client.ts";
+import { discardedWrites, warnOfDiscardedWrites } from "../cluster/discarded-writes.ts";
 import { UNCHANGED, type CommandOperation, type Order } from "../cluster/operation.ts";
 import { plainTable } from "../terminal/plain-table.ts";
 import { poolRows } from "../cluster/pool-row.ts";
@@ -19,13 +20,17 @@ export const poolRebalance: CommandOperation = {
     const { moves, idle } = planned(order);
     const texts = moves.map(({ pool, from, to }) => `Pool ${pool} moves from ${from} to ${to}.`);
     const rows = moves.map(({ pool, from, to }) => [pool, from, to]);
+    const losses = discardedWrites(order.snapshot, poolsOf(moves)).map((loss) => `${loss}.`);
     return {
       question: "Spread the pools evenly over the hosts?",
-      effects: moves.length === 0 ? [idle] : [...texts, "They move one after the other. No request fails."],
+      effects: moves.length === 0 ? [idle] : [...texts, ...losses, "They move one after the other. No request fails."],
       button: moves.length === 1 ? "Move 1 pool" : `Move ${moves.length} pools`,
       isDone: moves.length === 0,
       dryRun: {
-        text: moves.length === 0 ? idle : `${plainTable(["pool", "from", "to"], rows)}\n\n${UNCHANGED}`,
+        text:
+          moves.length === 0
+            ? idle
+            : `${plainTable(["pool", "from", "to"], rows)}\n\n${[...losses, UNCHANGED].join(" ")}`,
         result: { moves, changed: false },
       },
     };
@@ -33,6 +38,7 @@ export const poolRebalance: CommandOperation = {
   run: async (order) => {
     const { moves, idle } = planned(order);
     if (moves.length === 0) return { text: idle, result: { moves, changed: false } };
+    warnOfDiscardedWrites(order, poolsOf(moves));
     const { done, outdated, trouble } = await makeMoves(order, moves);
     const rows = done.map(({ pool, from, to, epoch, pauseMs }) => [pool, from, to, epoch, `${pauseMs} ms`]);
     const again =
@@ -47,6 +53,8 @@ export const poolRebalance: CommandOperation = {
     };
   },
 };
+
+const poolsOf = (moves: readonly BalancingMove[]): readonly string[] => moves.map(({ pool }) => pool);
 
 const EVEN = "All available hosts already serve the same number of pools.";
 const BOUND =

@@ -2,8 +2,9 @@
 import { isKnownLag } from "../../../proxy/status/day-history.ts";
 import { HotspareError } from "../../../shared/errors.ts";
 import type { NodeId, PoolId } from "../../../shared/ids.ts";
-import { failureText, openTransaction } from "../../../shared/wire/program-report.ts";
+import { failureText } from "../../../shared/wire/program-report.ts";
 import { findServing, poolEntryAt } from "../cluster/cluster-client.ts";
+import { discardedWrites, warnOfDiscardedWrites } from "../cluster/discarded-writes.ts";
 import { findHost } from "../cluster/find-host.ts";
 import { handOverPool, mayStillRefuseText, refusedWrites, requireTried, stillRefusedText } from "./hand-over-pool.ts";
 import {
@@ -49,7 +50,7 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const cut = cutEntries(config, order.snapshot, successor, pool);
     const advice = late !== null && order.options.to === undefined ? lateAdvice(pool, successor) : null;
     const shortage = entry?.shortage && `On ${successor} ${entry.shortage}`;
-    const loss = lossAt(order, pool, from);
+    const [loss = null] = discardedWrites(order.snapshot, [pool]);
     const doubts = [loss, late, advice, cut, risk, shortage, workerDoubt(order, pool, successor)].flatMap((text) =>
       text ? `${text}. ` : [],
     );
@@ -114,12 +115,6 @@ export const switchoverCommand = operationCommand(switchover);
 const failureAt = (order: Order, pool: PoolId, id: string): string | null =>
   failureText(poolEntryAt(order.snapshot, id, pool), "there");
 
-/** The move goes on, because it is the cure: each further write of that program would be lost, too. */
-const lossAt = (order: Order, pool: PoolId, primary: string): string | null =>
-  openTransaction(poolEntryAt(order.snapshot, primary, pool)) === null
-    ? null
-    : `On ${primary} the program has left a transaction open. A move discards its writes, also those that it has answered`;
-
 /** Such a host serves requests, so the move goes on, but its jobs may stop. */
 function workerDoubt(order: Order, pool: PoolId, id: string): string | null {
   const problem = poolEntryAt(order.snapshot, id, pool)?.workerProblem;
@@ -139,8 +134,8 @@ async function handOver(order: Order<SwitchoverOptions>, { dryRun }: { readonly 
     dryRun || to === null
       ? null
       : lateEntries(await askWaitLimits(client, snapshot), to, poolEntryAt(snapshot, to, pool));
-  const loss = dryRun || serving === undefined ? null : lossAt(order, pool, serving);
-  for (const risk of [late, loss]) if (risk !== null && !options.json) context.warn(`warning: ${risk}`);
+  if (late !== null && !options.json) context.warn(`warning: ${late}`);
+  if (!dryRun) warnOfDiscardedWrites(order, [pool]);
   const spinner = new Spinner(context, `${serving} ${dryRun ? "asking the hosts" : `moving pool ${pool}`}`);
   const handover = handOverPool(client, snapshot, {
     pool,
