@@ -22,6 +22,9 @@ export interface SearchIndexes {
 
 const CONTENT = /[(,]\s*content\s*=\s*["'`[]?([^"'`\]),\s]+)/i;
 
+/** Returns the table that has the texts of a full-text index, from the definition of the index. */
+export const contentTableOf = (sql: string): string | undefined => CONTENT.exec(sql)?.[1];
+
 export function searchIndexesOf(connection: SqliteConnection): SearchIndexes {
   const { database } = connection;
   const definitions = database
@@ -35,7 +38,7 @@ export function searchIndexesOf(connection: SqliteConnection): SearchIndexes {
   const count = (table: string): unknown =>
     database.prepare(`select count(*) as n from ${quoteName(table)}`).get()?.["n"];
   const indexes = definitions.flatMap(({ type, name, sql }) => {
-    const table = type === "table" && derived.names.has(foldName(name)) ? CONTENT.exec(sql)?.[1] : undefined;
+    const table = type === "table" && derived.names.has(foldName(name)) ? contentTableOf(sql) : undefined;
     if (table === undefined || !tables.has(foldName(table))) return [];
     const triggers = definitions.filter(
       (one) => one.type === "trigger" && works.get(one.name)?.derived.has(foldName(name)),

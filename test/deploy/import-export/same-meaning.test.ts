@@ -101,6 +101,20 @@ test.each([
   expect(await importAsSuggested(sql)).toEqual({ open: ["v"], err });
 });
 
+test.each([
+  ["content = p, content_rowid = id", "id", []],
+  ["content = p", "id", ["i", "d", "u"]],
+  ["content = p", "rowid", ["i", "d", "u"]],
+  ["content = p, content_rowid = rowid", "id", ["i", "d", "u"]],
+])("triggers that fill an index with %s from the column %s depend on hidden rowids: %j", async (options, id, open) => {
+  const sql =
+    `${SEARCH} create trigger u after update on p begin ${REMOVE} ${ADD} end; insert into p values (1, 'a', 'b')`
+      .replace("id integer primary key", "id int not null primary key")
+      .replace("content = p, content_rowid = id", options)
+      .replaceAll(".id", `.${id}`);
+  expect((await importAsSuggested(sql)).open).toEqual(open);
+});
+
 test("a default with a function of the former program is named, and no trigger gets the blame", async () => {
   const sql = `create table doc (id integer primary key, code default (uuid4())); create table log (id integer primary key);
     create trigger audit after insert on doc begin insert into log (id) values (new.id); end`;

@@ -112,7 +112,7 @@ function tablesWith(
   source: SourceFile,
   definitions: readonly Definition[],
   problems: readonly SchemaProblem[],
-): ChangedTables & { readonly tables: readonly string[] } {
+): ChangedTables {
   const changed = new Map(
     problems.flatMap(({ type, name, suggestion }) =>
       type === "table" && suggestion !== null ? [[name, suggestion] as const] : [],
