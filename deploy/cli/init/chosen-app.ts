@@ -163,7 +163,7 @@ const OTHER_DATA = "to begin with the files of that folder, make another cluster
 
 /** @throws {HotspareError} HS_USAGE if no pool of the configuration runs that server on that data. */
 export function requireServer({ file, pools }: Config, { run, data }: ServerOptions): void {
-  if (run === undefined) return;
+  if (run === undefined) return data === undefined ? undefined : requireData({ file, pools }, resolve(data));
   const same = pools.filter((pool) => {
     const found = placedCommand(pool.run ?? "", file);
     return found?.command === run && found.folder === process.cwd();
@@ -179,5 +179,16 @@ export function requireServer({ file, pools }: Config, { run, data }: ServerOpti
       ? [`runs ${pools.map((pool) => pool.run ?? pool.app).join(", ")}`, run]
       : [`has the data of that server in ${same.map((pool) => pool.data).join(", ")}`, `in ${resolve(data)}`];
   const reason = `${file} ${found}, not ${wanted}: ${same.length === 0 ? "change it there, or make another cluster with --folder" : OTHER_DATA}`;
+  throw new HotspareError("HS_USAGE", { reason });
+}
+
+/** `--data` without `--run` would be ignored, and writes would go to the folder of the configuration. */
+function requireData({ file, pools }: Pick<Config, "file" | "pools">, wanted: string): void {
+  const found = pools.flatMap(({ data }) => data ?? []);
+  if (found.includes(wanted)) return;
+  const reason =
+    found.length === 0
+      ? `--data belongs to --run, and ${file} runs no server. Choose the folder of a cluster with --folder`
+      : `${file} has the data of its server in ${found.join(", ")}, not in ${wanted}: ${OTHER_DATA}`;
   throw new HotspareError("HS_USAGE", { reason });
 }

@@ -22,3 +22,10 @@ test("a cluster that was made with --app says that it runs no server, since both
   const made = { file: "hotspare.yaml", pools: [{ run: null, app: "/srv/server.js" }] } as unknown as Config;
   expect(() => requireServer(made, { run: "node server.js" })).toThrow("loads /srv/server.js as an application");
 });
+
+test("--data without --run is not ignored", () => {
+  expect(() => requireServer(cluster, { data: "/srv/shop" })).not.toThrow();
+  expect(() => requireServer(cluster, { data: "/srv/other" })).toThrow("in /srv/shop, not in /srv/other");
+  const made = { file: "hotspare.yaml", pools: [{ run: null, data: null }] } as unknown as Config;
+  expect(() => requireServer(made, { data: "/srv/other" })).toThrow("--data belongs to --run");
+});
