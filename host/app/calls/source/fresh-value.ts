@@ -16,6 +16,12 @@ const LOGGED = /\b(?:console|log|logger)\.\w+\((?:[^()]|\([^()]*\))*\)/g;
 
 const FUNCTION = /(?:=>|\bfunction\b)[^]*/;
 
+const ON_REPLY =
+  /(?<![\w.])(?:reply|rep|res|response)\s*\.(?:code|status|send|headers?|type|redirect|(?:set|clear)Cookie|cookie)(?=\()/;
+const ON_SESSION = /(?<![\w.])(?:request|req)\.session\.(?:set(?=\()|\w+(?=\s*=(?![=>])))/;
+/** A throw leaves the key unused, so the function runs again. */
+const BEFORE_THROW = /(?<![\w.])(?:reply|rep|res|response)(?:\s*\.\w+\((?:[^()]|\([^()]*\))*\))+[;\s]*throw\b/g;
+
 /** Returns why the response may be wrong; `null`: it may not. @param place of a call of the pool with a request. */
 export function freshValueAt(place: string): string | null {
   const [before, , call] = aroundCall(place);
@@ -39,7 +45,15 @@ export function freshValueAt(place: string): string | null {
   }
   const own = declared.map(([, name = ""]) => name).filter((name) => !isBoundAnew(name, start, rest));
   const field = usedField(inside, withSubstitutions(source), own, /^write\(\s*(\w+)/.exec(call)?.[1]);
-  return field === undefined ? null : `${setsText(field)}. Return it from that function, and answer from \`value\``;
+  if (field !== undefined) return `${setsText(field)}. Return it from that function, and answer from \`value\``;
+  return answersInside(inside);
+}
+
+/** A replay has neither the status nor the cookies that the function of a write sets: its 409 becomes a 200. */
+function answersInside(inside: string): string | null {
+  const [used] = ON_REPLY.exec(inside.replaceAll(BEFORE_THROW, "")) ?? ON_SESSION.exec(inside) ?? [];
+  if (used === undefined) return null;
+  return `the function of the write uses \`${used.replaceAll(/\s/g, "")}\`, and a repeated request gets its answer without that function. Return the outcome from it, and do this after the write, from \`value\``;
 }
 
 /** Returns a variable or field that a step sets for the rest of its job; `null`: none. The next attempt skips that step. */

@@ -552,9 +552,11 @@ it.each([
   expect(failed?.err?.message).toContain(advice);
 });
 
-it("the log says nothing of an answer from inside an awaited write, nor of the id that it has inserted", async () => {
+it("the log says of an answer from inside an awaited write only that a replay lacks it", async () => {
   const answer = await fetch(`${careless.address}/answer-inside`, { method: "POST" });
-  expect([answer.status, await answer.json(), logged]).toEqual([201, { isKnown: 1 }, []]);
+  expect([answer.status, await answer.json()]).toEqual([201, { isKnown: 1 }]);
+  await until(() => logged.length > 0);
+  expect(logged).toMatchObject([{ reason: expect.stringContaining("uses `reply.code`") }]);
 });
 
 it("a request that offers h2c is no WebSocket, and writes after its handler has taken the reply over", async () => {

@@ -109,3 +109,17 @@ it.each([
   writeFileSync(file, [...lines, `await step("one", async () => { ${work} });`, rest, "}"].join("\n"));
   expect(setByStepAt(`${file}:3:7`)).toBe(name);
 });
+
+it.each([
+  ['if (taken(db)) { reply.code(409).send({ error: "taken" }); return; }', true],
+  ['if (taken(db)) { reply.code(409); return { message: "taken" }; }', true],
+  ['reply\n  .header("location", `/t/${insert(db)}`);', true],
+  ['reply.setCookie("sid", insert(db));', true],
+  ["request.session.user = insert(db);", true],
+  ['if (taken(db)) { reply.code(409); throw new Error("taken"); } reply.code(201);', true],
+  ['if (taken(db)) { reply.code(429).header("retry-after", String(5)); throw new Error("later"); }', false],
+  ["return insert(db, request.session.user === 1, reply.request.id);", false],
+  ["const reply = find(db); return { code: reply.code, type: reply.type };", false],
+])("a write whose function has `%s` makes a part of the response that a replay lacks: %s", (inside, expected) =>
+  expect(isNamed("", "return value;", "", inside)).toBe(expected),
+);

@@ -7,6 +7,8 @@ import { CarelessHost, placeOf } from "./careless-host.ts";
 
 const careless = new CarelessHost();
 const { logged, errors, post } = careless;
+/** A route that refuses inside its write makes this slip, too: a replay lacks that status. */
+const USES_REPLY = { reason: expect.stringContaining("uses `reply.code`") as unknown };
 
 it.each([
   ["/promised-list", "response.items[0] is a promise"],
@@ -88,9 +90,10 @@ it("the log names a key that a loop in one request uses again, and none that a c
 
 it("the log names a write that refuses the client after it has changed rows, and none that has changed nothing", async () => {
   expect([await post("/idle-refusal"), await post("/late-refusal")]).toEqual(["409", "409"]);
-  await until(() => logged.length > 0);
-  expect(logged).toMatchObject([{ reason: expect.stringContaining("Write `throw`") }]);
-  expect(logged[0]?.place).toContain(placeOf("/late-refusal", "pool.write"));
+  await until(() => logged.length > 2);
+  expect(logged).toMatchObject([USES_REPLY, { reason: expect.stringContaining("Write `throw`") }, USES_REPLY]);
+  expect(logged[0]?.place).toContain(placeOf("/idle-refusal", "pool.write"));
+  expect(logged[1]?.place).toContain(placeOf("/late-refusal", "pool.write"));
 });
 
 it.each([
@@ -129,9 +132,9 @@ it("the log does not say that a write commits which the host undoes because it r
 
 it("the terminal names a statement that changes rows after its write has refused the client, and none before that", async () => {
   expect([await post("/counted-refusal"), await post("/unreturned-refusal")]).toEqual(["401", "400"]);
-  await until(() => logged.length > 0);
-  expect(logged).toHaveLength(1);
-  const shown = summarizeLine(JSON.stringify(logged[0]), "host-a")?.text;
+  await until(() => logged.length > 2);
+  expect(logged).toMatchObject([USES_REPLY, {}, USES_REPLY]);
+  const shown = summarizeLine(JSON.stringify(logged[1]), "host-a")?.text;
   expect(shown).toContain(`changes rows despite its refusal at ${placeOf("/unreturned-refusal", "INSERT")}`);
 });
 
