@@ -66,6 +66,7 @@ export function joinCommand(command: Command, context: CommandContext): void {
 async function run(address: string, options: Options, context: CommandContext): Promise<void> {
   const chosen = choose(address, options, context);
   const { newcomer, file } = chosen;
+  if (newcomer.doubt !== null && !options.json) context.warn(`warning: ${newcomer.doubt}`);
   if (options.dryRun) return await plan(chosen, options, context);
   const spinner = new Spinner(context, "checking this machine");
   const onStep = (step: string): void => spinner.setText(step);

@@ -5,7 +5,7 @@ import { effectiveConfig } from "../../../shared/live-config/effective-config.ts
 import { registeredNode, type RegisteredNode } from "../../../shared/config/registered-node.ts";
 import { HotspareError, misused } from "../../../shared/errors.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
-import { parseAddress } from "../../../shared/net/address.ts";
+import { formatAddress, isLoopback, isWildcard, parseAddress, type Address } from "../../../shared/net/address.ts";
 import type { Decisions } from "../../../shared/formats/revisions/decisions.ts";
 import type { NodeRegistration } from "../../../shared/config/node-registration.ts";
 
@@ -25,6 +25,11 @@ export interface NewNodeOptions {
 
 const ADDRESSES = ["listen", "advertise", "control", "admin", "gossip"] as const;
 
+const DEFAULTS: Readonly<Record<string, string>> = {
+  advertise: ". Its default is --listen",
+  gossip: ". Its default is --admin",
+};
+
 export class NewNode {
   readonly id: NodeId;
   readonly registration: NodeRegistration;
@@ -32,13 +37,14 @@ export class NewNode {
 
   /**
    * @param file future path of its configuration.
-   * @throws {HotspareError} HS_USAGE, HS_ID_INVALID.
+   * @throws {HotspareError} HS_USAGE, HS_ID_INVALID, HS_CONFIG_INVALID.
    */
   constructor(options: NewNodeOptions, file: string) {
     this.id = parseNodeId(options.id);
     this.registration = options.proxy ? proxyOf(options) : hostOf(options, file);
     const node = registeredNode(this.registration, file);
     if (node === null) throw misused(`${invalidAddress(options)}, expected host:port, such as 10.0.0.4:7100`);
+    checkAddresses(node, file);
     const vault = options.vault === undefined ? null : resolve(options.vault);
     this.#node = node.kind === "host" ? { ...node, host: { ...node.host, vault } } : node;
   }
@@ -46,6 +52,13 @@ export class NewNode {
   /** `null`: a proxy, which needs no vault. */
   get host(): HostConfig | null {
     return this.#node.kind === "host" ? this.#node.host : null;
+  }
+
+  /** Returns why other machines may not reach this node; `null`: they may. A cluster on one machine has only such addresses. */
+  get doubt(): string | null {
+    const { host } = this;
+    if (host === null || !isLoopback(host.advertise.host) || isLoopback(host.control.host)) return null;
+    return `proxies on other machines cannot reach ${formatAddress(host.advertise)}. If there are any, give --listen the address of this machine, as --control has it`;
   }
 
   /**
@@ -83,6 +96,25 @@ export class NewNode {
     if (own === null) return sum;
     const { data, vault } = own;
     return { ...sum, hosts: sum.hosts.map((host) => (host.id === this.id ? { ...host, data, vault } : host)) };
+  }
+}
+
+/** The configuration has these rules, too. But it arrives only when the token is used up, and its errors name no option. */
+function checkAddresses(node: RegisteredNode, file: string): void {
+  const { listen, advertise } = node.kind === "host" ? node.host : node.proxy;
+  const others =
+    node.kind === "host" ? { control: node.host.control } : { admin: node.proxy.admin, gossip: node.proxy.gossip };
+  const refuse = (option: string, address: Address, accepted: string): never => {
+    const details = { file, line: 0, key: `--${option}`, found: formatAddress(address), accepted };
+    throw new HotspareError("HS_CONFIG_INVALID", details, {
+      message: `${details.key}: found ${details.found}, expected ${accepted}`,
+    });
+  };
+  for (const [option, address] of Object.entries({ ...others, advertise })) {
+    if (option !== "admin" && isWildcard(address))
+      refuse(option, address, `an address at which other machines reach this node${DEFAULTS[option] ?? ""}`);
+    if (option !== "advertise" && !isWildcard(address) && formatAddress(address) === formatAddress(listen))
+      refuse(option, address, "another port than that of --listen");
   }
 }
 
