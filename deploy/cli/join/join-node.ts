@@ -143,8 +143,17 @@ function withNewNode(
 ): string {
   const draft = newcomer.draft(config, decisions);
   const after = editText(text, (document) => editMembership(document, config, draft));
-  configIn(after, file, context);
-  return after;
+  try {
+    configIn(after, file, context);
+    return after;
+  } catch (error) {
+    if (!isHotspareError(error) || error.code !== "HS_CONFIG_INVALID") throw error;
+    // The line of that error is in a file that this machine does not have yet.
+    const { details } = error;
+    const [key, found, accepted] = [String(details["key"]), String(details["found"]), String(details["accepted"])];
+    const message = `${newcomer.id} does not fit into the cluster: found ${found}, expected ${accepted}`;
+    throw new HotspareError(error.code, { file, line: 0, key, found, accepted }, { message, cause: error });
+  }
 }
 
 interface Trying {
@@ -237,10 +246,12 @@ function writeConfig({ file, text, newcomer, snapshot }: FilesToWrite, context: 
   if (made) return [`the configuration ${file}`];
   const own = loadConfig(file, env);
   const draft = newcomer.draft(own, snapshot.decisions);
-  if (own.hosts.length + own.proxies.length === draft.hosts.length + draft.proxies.length) return [];
+  if (nodesOf(own) === nodesOf(draft)) return [];
   editConfig(file, env, lock, (document) => editMembership(document, own, draft));
   return [`the entry of ${newcomer.id} in ${file}`];
 }
+
+const nodesOf = ({ hosts, proxies }: Config): string => [...hosts, ...proxies].map(({ id }) => id).join(" ");
 
 async function register(client: ClusterClient, newcomer: NewNode, first: ClusterSnapshot): Promise<Decisions> {
   let snapshot = first;

@@ -33,6 +33,8 @@ export interface InvitingCluster {
   /** Returns all recorded bytes, in both directions. */
   heard(): Buffer;
   decisions(): Decisions;
+  /** Makes a decision of an operator. */
+  decide(change: Request<"decide">["change"]): void;
   /** Makes decisions fail from now on, or succeed again. */
   failDecisions(fail: boolean): void;
   invite(...options: string[]): Promise<{ readonly token: string }>;
@@ -102,6 +104,10 @@ export async function invitingCluster(
     welcomed,
     heard: () => Buffer.concat(tap.heard),
     decisions: () => decisions,
+    decide: (change) => {
+      decisions = applyDecision(decisions, change, { by: "anna", atMs: 1, reason: "" }) ?? decisions;
+      control.decisions(decisions);
+    },
     failDecisions: (fail) => void (failing = fail),
     invite: async (...options) => {
       const args = ["invite", "--json", ...options, "--config", config.file];

@@ -175,6 +175,17 @@ describe("a join that was interrupted is completed by another token", () => {
     expect(textOf(cluster.machine, "hotspare.yaml")).toBe(before);
   });
 
+  it("and replaces the entry of its former name, which an operator has removed", async () => {
+    const cluster = await invitingCluster(folder);
+    await cluster.join((await cluster.invite()).token);
+    cluster.decide({ type: "offline", node: "host-d", last: false });
+    cluster.decide({ type: "remove", node: "host-d" });
+    const renamed = ["--id", "host-e", "--listen", "127.0.0.1:7130", "--control", "127.0.0.1:7131"];
+    expect((await cluster.join((await cluster.invite()).token, ...renamed)).out).toContain("the entry of host-e in");
+    const { hosts } = loadConfig(join(cluster.machine, "hotspare.yaml"), {});
+    expect(hosts.map(({ id }) => id)).toEqual(["host-a", "host-e"]);
+  });
+
   it("and adds the entry to a file that a person copied", async () => {
     const cluster = await invitingCluster(folder);
     write(textOf(cluster.config.file), cluster.machine, "hotspare.yaml");
@@ -191,6 +202,7 @@ describe("join is refused, and makes nothing,", () => {
   it.each<readonly [string, readonly string[], string, (cluster: InvitingCluster) => void]>([
     ["a name that another node has", other, "HS_DECISION_REFUSED", () => undefined],
     ["an address that another node has", taken, "HS_CONFIG_INVALID", () => undefined],
+    ["the same, without a line of the absent file", taken, "hotspare: host-d does not fit into", () => undefined],
     ["a vault that is not mounted", [], "HS_VAULT_MISSING", unmount],
     ["a mount point that is no vault", ["--vault", "/absent"], "HS_VAULT_MISSING", () => undefined],
   ])("%s", async (_, options, code, spoil) => {
