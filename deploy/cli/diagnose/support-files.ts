@@ -23,6 +23,8 @@ export interface SupportParts {
   readonly sockets: Pick<NodeSockets, "admin" | "control"> | null;
   /** A folder of log files; `null`: those beside the configuration, and this machine's journal. */
   readonly logs: string | null;
+  /** Called if the bundle gets no log of any node. */
+  readonly onNoLogs: (reason: string) => void;
 }
 
 const COMMAND_MS = 60_000;
@@ -132,7 +134,10 @@ async function listFolder(directory: string): Promise<string> {
 
 // --- Logs -------------------------------------------------------------------------------------------------------------
 
-async function logFiles({ config, logs }: SupportParts, context: CommandContext): Promise<readonly SupportFile[]> {
+async function logFiles(
+  { config, logs, onNoLogs }: SupportParts,
+  context: CommandContext,
+): Promise<readonly SupportFile[]> {
   const folder = logs ?? logFolderOf(config);
   const names = await readdir(folder).catch((error: unknown) => {
     // The folder was not named explicitly, so it may be absent.
@@ -144,9 +149,21 @@ async function logFiles({ config, logs }: SupportParts, context: CommandContext)
     .toSorted()
     .slice(0, MAX_LOGS);
   const files = found.map((name) => ({ name: `logs/${basename(name)}`, collect: () => tail(join(folder, name)) }));
-  if (logs !== null || files.length > 0) return files;
+  if (files.length > 0) return files;
+  if (logs === null) return [{ name: "logs/journal.log", collect: () => journal(onNoLogs, context) }];
+  onNoLogs(`${logs} has no file that ends with .log`);
+  return [];
+}
+
+/** A user without the right to read the journal gets a hint in place of the nodes' JSON lines, perhaps with exit code 0. */
+async function journal(onNoLogs: SupportParts["onNoLogs"], context: CommandContext): Promise<string> {
   const args = ["-u", "hotspare-*", "-n", JOURNAL_LINES, "-o", "cat", "--no-pager"];
-  return [{ name: "logs/journal.log", collect: () => outputOf("journalctl", args, context) }];
+  const text = await outputOf("journalctl", args, context).catch(
+    (error: unknown) => `not collected: ${reasonOf(error)}\n`,
+  );
+  if (!/^(?:\{"|hotspare: )/m.test(text))
+    onNoLogs("journalctl shows this user none. Run the command as root on a machine of the cluster, or add --logs");
+  return text;
 }
 
 /** Returns the end of a file, from the beginning of a line. */

@@ -35,11 +35,14 @@ async function run(file: Config, options: SupportOptions, context: CommandContex
   const config = await currentConfigIfKnown(file, context);
   const to = options.to ?? defaultName(config, context);
   const sockets = await socketsIfUsable(config, context);
-  const files = await supportFiles({ config, sockets, logs: options.logs ?? null }, context);
+  const gaps: string[] = [];
+  const onNoLogs = (reason: string): void => void gaps.push(`warning: the file has no logs of nodes: ${reason}`);
+  const files = await supportFiles({ config, sockets, logs: options.logs ?? null, onNoLogs }, context);
   const spinner = new Spinner(context, "collecting");
   const redactor = new Redactor(keysOf(config, context));
   const bundle = await writeBundle(to, files, redactor).finally(() => spinner.end());
   context.print(options.json ? JSON.stringify(bundle) : bundleText(bundle));
+  if (!options.json) for (const gap of gaps) context.warn(gap);
 }
 
 const defaultName = ({ cluster }: Config, { clock }: CommandContext): string => {

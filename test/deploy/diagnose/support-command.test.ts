@@ -2,9 +2,9 @@
 import { execFileSync } from "node:child_process";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
-import { globSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, mkdtempSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../../../shared/system-clock.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { hotspare, type Shown } from "../console.ts";
@@ -114,4 +114,18 @@ test("support fails for a place that cannot be written, and for logs that are mi
   });
   const { code, err } = await support("--to", join(folder, "never"), "--logs", join(folder, "absent"));
   expect([code, err]).toEqual([64, expect.stringContaining("absent")]);
+});
+
+test.each([
+  ["No journal files were opened due to insufficient permissions.", true],
+  ['{"level":30,"msg":"serves"}', false],
+])("support warns that it has no logs if journalctl prints %s: %s", async (line, warns) => {
+  const tools = mkdtempSync(join(folder, "tools-"));
+  writeFileSync(join(tools, "journalctl"), `#!/bin/sh\necho '${line}'\n`, { mode: 0o755 });
+  renameSync(join(folder, "logs"), join(tools, "logs"));
+  onTestFinished(() => renameSync(join(tools, "logs"), join(folder, "logs")));
+  const env = { ...process.env, PATH: `${tools}:${process.env["PATH"]}` };
+  const args = ["support", "--config", file, "--to", join(tools, "bundle")];
+  const { code, err } = await hotspare(args, { clock: systemClock, env });
+  expect([code, err.includes("has no logs of nodes: journalctl shows this user none")]).toEqual([0, warns]);
 });
