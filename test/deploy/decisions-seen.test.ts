@@ -70,3 +70,21 @@ test("the doctor names a pool of the file whose id was forgotten", async () => {
   nodes.decisions = { ...nodes.decisions, revision: 3, pools };
   expect((await nodes.run(["doctor"])).out).toContain("has pool main, but no host serves that entry");
 });
+
+test("the doctor names a failing backup also where no proxy answers, as on a machine with only a host", async () => {
+  await nodes.stop();
+  nodes = await FakeNodes.start(folder, { extra: "backup: [{ to: /share/copies }]" });
+  await nodes.kill("proxy-1");
+  nodes.views.set("host-b", { host: "host-b", version: "0.1.0", pools: [] });
+  const backups = [{ pool: "main", to: "/share/copies", ageMs: null, problem: "EROFS" }];
+  nodes.report("host-b", { role: "standby" }, { backups, backupPlaces: ["/share/copies"] });
+  expect((await nodes.run(["doctor"])).out).toContain("The last attempt failed: host-b: EROFS");
+});
+
+test("the doctor gives nodes time to hear of a decision, before it asks for their restart", async () => {
+  const { configHash } = JSON.parse((await nodes.run(["status", "--json"])).out) as { configHash: string };
+  const offline = [{ node: "proxy-2", ...decided, last: false }];
+  nodes.decisions = { ...nodes.decisions, revision: 1, offline };
+  nodes.reported = (host) => nodes.report(host, { role: "standby" }, { configHash });
+  expect((await nodes.run(["doctor"])).out).toContain("is valid, and so is that of 3 nodes");
+});

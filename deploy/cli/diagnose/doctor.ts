@@ -8,7 +8,9 @@ import type { ExplainedFinding } from "./findings/explained-findings.ts";
 import { findingsText } from "./findings-text.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { askOnceRead } from "../cluster/copies/ask-once-read.ts";
+import { askOnceRead, askWithin } from "../cluster/copies/ask-once-read.ts";
+import { THERE } from "../cluster/copies/config-differences.ts";
+import type { DoctorFacts } from "./findings/evidence/facts.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
 export function doctorCommand(command: Command, context: CommandContext): void {
@@ -21,15 +23,29 @@ export function doctorCommand(command: Command, context: CommandContext): void {
 async function run(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
   refuseOtherCluster(config, context.env);
   const spinner = new Spinner(context, "checking the cluster");
-  const facts = await askOnceRead(
-    config.file,
-    context.clock,
-    () => gatherFacts(config, context),
-    ({ differences }) => differences.size === 0,
-  ).finally(() => spinner.end());
+  const facts = await settledFacts(config, context).finally(() => spinner.end());
   const findings = diagnose(facts);
   context.print(json ? JSON.stringify({ cluster: config.cluster, findings }) : findingsText(findings, context.colours));
   refuse(findings);
+}
+
+/** Within this time all nodes have heard of a decision, and run with it. */
+const DECISION_MS = 4000;
+
+/** A node that has not yet read a new file or a new decision needs no restart. */
+async function settledFacts(config: Config, context: CommandContext): Promise<DoctorFacts> {
+  const ask = (): Promise<DoctorFacts> => gatherFacts(config, context);
+  const facts = await askOnceRead(config.file, context.clock, ask, ({ differences }) => differences.size === 0);
+  return mayLackDecision(facts) ? askWithin(DECISION_MS, context.clock, ask, (now) => !mayLackDecision(now)) : facts;
+}
+
+/** Decisions add and remove whole entries. They do not say when they were made. */
+function mayLackDecision({ config, decisions, hosts, status, differences }: DoctorFacts): boolean {
+  const hashes = [...hosts.map(({ report }) => report), ...status.proxies].map(
+    (node) => node?.configHash ?? config.hash,
+  );
+  const isOfEntries = [...differences.values()].flat().every(({ runs, file }) => runs === THERE || file === THERE);
+  return decisions.revision > 0 && isOfEntries && hashes.some((hash) => hash !== config.hash);
 }
 
 /**

@@ -12,7 +12,7 @@ import { reasonOf } from "../../../shared/errors.ts";
 import { heirIn } from "../../../shared/vault/folder-owner.ts";
 import { programVersion } from "../../../shared/runtime/program-version.ts";
 import { NO_DECISIONS, poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
-import { systemSockets, type NodeSockets } from "../../../shared/net/sockets.ts";
+import { systemSockets } from "../../../shared/net/sockets.ts";
 import { tlsConcerns } from "../../../shared/tls/tls-concerns.ts";
 import { readTlsMaterial } from "../../../shared/tls/tls-material.ts";
 import { readKeyNote } from "../vault/key-note.ts";
@@ -20,7 +20,7 @@ import { busyText } from "../../../proxy/status/busy-workers.ts";
 import { dataProbe } from "../../../proxy/nodes/data-probe.ts";
 import type { ClusterSnapshot, HostReply } from "../cluster/cluster-client.ts";
 import { askMembers } from "../vault-reader/ask-members.ts";
-import { clusterStatus, hasOtherProxies, type ClusterStatus } from "../cluster/cluster-status.ts";
+import { clusterStatus, hasOtherProxies, type ClusterStatus, type StatusQuery } from "../cluster/cluster-status.ts";
 import type { CommandContext } from "../terminal/command.ts";
 import { socketsIfUsable } from "../cluster/command-networks.ts";
 import { nodesOnThisMachine, thisMachine } from "../cluster/machine/nodes-on-this-machine.ts";
@@ -42,8 +42,6 @@ import type { PoolId } from "../../../shared/ids.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { readUpLogs } from "../cluster/machine/up-logs.ts";
 
-type Sockets = Pick<NodeSockets, "admin" | "control">;
-
 const TIMEOUT_MS = 2000;
 
 /** Never throws for problems of the cluster. `file`: this machine's copy, which may still contain removed nodes. */
@@ -51,9 +49,12 @@ export async function gatherFacts(file: Config, context: CommandContext): Promis
   const own = await nodesOnThisMachine(file, thisMachine(context.clock));
   const tls = await Promise.all(TLS_SECTIONS.flatMap((section) => tlsFacts(file, section, context) ?? []));
   const network = await socketsIfUsable(file, context);
-  const [ofFile, snapshot] = await Promise.all([statusOf(file, network, context), snapshotOf(file, context)]);
+  const signing = snapshotOf(file, context);
+  // Where no proxy answers, as on a machine with only a host, the signed reports have what the probes lack, such as backups.
+  const query = network && { sockets: network, clock: context.clock, snapshot: () => signing.then(ifAnswered) };
+  const [ofFile, snapshot] = await Promise.all([statusOf(file, query), signing]);
   const config = effectiveConfig(file, snapshot.decisions);
-  const status = hasOtherProxies(file, config) ? await statusOf(config, network, context) : ofFile;
+  const status = hasOtherProxies(file, config) ? await statusOf(config, query) : ofFile;
   const isIn = (id: string): boolean => !snapshot.decisions.removed.includes(id);
   const asked = snapshot.hosts.filter(({ host }) => isIn(host.id));
   const silent = asked.flatMap(({ host, report }) => (report === null ? [host] : []));
@@ -150,8 +151,12 @@ async function busyWorkers(
   return new Map((await Promise.all(asked)).flat());
 }
 
-async function statusOf(config: Config, sockets: Sockets | null, { clock }: CommandContext): Promise<ClusterStatus> {
-  if (sockets !== null) return await clusterStatus(config, { sockets, clock });
+const ifAnswered = (snapshot: ClusterSnapshot): ClusterSnapshot | null =>
+  snapshot.hosts.some(({ report }) => report !== null) ? snapshot : null;
+
+/** `query` is `null` if this machine cannot use its TLS files. */
+async function statusOf(config: Config, query: StatusQuery | null): Promise<ClusterStatus> {
+  if (query !== null) return await clusterStatus(config, query);
   const { cluster, hash: configHash } = config;
   const nothing = {
     pools: [],
