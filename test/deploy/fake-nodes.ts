@@ -41,6 +41,8 @@ export class FakeNodes {
   /** By proxy, how many revisions it is behind. */
   readonly behind = new Map<string, number>();
   readonly revisions: Revision[] = [];
+  /** Decisions wait for it. */
+  vault: Promise<void> = Promise.resolve();
   /** Whether another operator always decides first. */
   conflict = false;
   /** Returns whether the primary refuses a handover. */
@@ -159,7 +161,10 @@ export class FakeNodes {
         return this.#note(id, "handover", body, { successor, fence, pauseMs: 5, phases: {}, hosts });
       },
       promote: async (body) => this.#note(id, "promote", body, this.ordered(id, body)),
-      decide: async (body) => this.#note(id, "decide", body, this.#decide(body)),
+      decide: async (body) => {
+        await this.vault;
+        return this.#note(id, "decide", body, this.#decide(body));
+      },
       work: async (body) => ({ result: await this.worked(body) }),
       revisions: async () => ({ revisions: this.revisions, decisions: this.decisions }),
       enrol: async (body) => {

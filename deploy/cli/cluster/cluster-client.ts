@@ -24,7 +24,7 @@ import { absenceOf } from "../../../shared/wire/eligibility.ts";
 import type { FenceMessage, HostReport, PoolReport } from "../../../shared/wire/reports.ts";
 import { enteringText, workText } from "../../../shared/wire/work.ts";
 import type { CommandContext } from "../terminal/command.ts";
-import { clockReason, openCommandClient, sendError } from "./command-client.ts";
+import { clockReason, openCommandClient, sendError, unfinishedError } from "./command-client.ts";
 import { openCommandNetworks } from "./command-networks.ts";
 import { currentOperator } from "./current-operator.ts";
 import { formatAddress, type Address } from "../../../shared/net/address.ts";
@@ -147,7 +147,8 @@ export class ClusterClient {
     const living = hosts.filter(({ report }) => report !== null);
     const ordered = living.toSorted((a, b) => Number(b.report?.probe.ok) - Number(a.report?.probe.ok));
     let last: unknown = unreachableError(hosts);
-    for (const { host } of ordered) {
+    let unfinished: HotspareError | null = null;
+    for (const { host, report } of ordered) {
       try {
         return await this.send(name, { id: host.id, address: host.control }, body, DECIDE_MS);
       } catch (error) {
@@ -155,9 +156,10 @@ export class ClusterClient {
         // same decision.
         if (!isTransient(error)) throw error;
         last = error;
+        unfinished = unfinishedError(error, report?.probe.reason ?? null, name === "decide") ?? unfinished;
       }
     }
-    throw last;
+    throw unfinished ?? last;
   }
 
   /** Asks all proxies to probe that host now. A hint: a proxy that misses it detects the change by itself. */

@@ -10,6 +10,7 @@ import { MessageClient, type SendFailure } from "../../../shared/wire/transport/
 import type { CommandContext } from "../terminal/command.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { vaultMarkOf } from "../../../shared/vault/vault-place.ts";
+import { LATE } from "../../../shared/wire/transport/send-failure.ts";
 
 const SELF = parseNodeId("cli");
 
@@ -54,4 +55,21 @@ export function sendError({ id, control }: Pick<HostConfig, "id" | "control">, r
   }
   const reason = `${result.kind}: ${result.reason}`;
   return new HotspareError("HS_UNREACHABLE", { what: id, address: formatAddress(control), reason });
+}
+
+/**
+ * Returns the error for a host that has just reported, and then has not finished a message about the vault; `null` for any
+ * other failure. That host goes on waiting for the vault, so a decision may be written after the command has failed.
+ */
+export function unfinishedError(error: unknown, ofVault: string | null, isDecision: boolean): HotspareError | null {
+  if (!(error instanceof HotspareError) || error.code !== "HS_UNREACHABLE") return null;
+  const { details } = error;
+  const [what, address, reason] = [String(details["what"]), String(details["address"]), String(details["reason"])];
+  if (!LATE.test(reason.replace(/^timeout: /, ""))) return null;
+  const cause = ofVault === null ? "It probably waits for the vault" : `It waits for the vault: ${ofVault}`;
+  const later = isDecision
+    ? " The decision may still take effect when the vault is back: look at hotspare status then."
+    : "";
+  const message = `${what} runs, but has not finished in time. ${cause}.${later} Run hotspare doctor`;
+  return new HotspareError(error.code, { what, address, reason }, { message, cause: error });
 }

@@ -1,5 +1,7 @@
 /** `hotspare maintenance`: begin, end and output. The nodes are fakes; test/cluster checks that no host takes over. */
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { systemClock } from "../../../shared/system-clock.ts";
+import { until } from "../../until.ts";
 import { temporaryFolder } from "../../shared/config/example-config.ts";
 import { FakeNodes } from "../fake-nodes.ts";
 
@@ -79,4 +81,15 @@ test.each([
 test("maintenance fails if no host answers", async () => {
   for (const host of ["host-a", "host-b", "host-c"]) await nodes.kill(host);
   expect(await maintenance()).toMatchObject({ code: 69, err: expect.stringContaining("HS_UNREACHABLE") });
+});
+
+test("maintenance on blames the vault for which hosts wait, and says that it may still take effect", async () => {
+  const vault = Promise.withResolvers<void>();
+  nodes.vault = vault.promise;
+  // Only the limit of a decision is that long.
+  const after: typeof systemClock.after = (delayMs, run) => systemClock.after(delayMs > 14_000 ? 300 : delayMs, run);
+  const { code, err } = await nodes.run(["maintenance", "on", "--reason", "x"], undefined, { ...systemClock, after });
+  expect([code, err]).toEqual([69, expect.stringMatching(/runs, but .* waits for the vault.* may still take effect/)]);
+  vault.resolve();
+  await until(() => nodes.decisions.maintenance !== null);
 });
