@@ -37,6 +37,8 @@ export const nodeOnline: CommandOperation<{ readonly wait: boolean }> = {
     const outcome = await decideNode(order, { type: "online", node: id });
     const isSilent = look.snapshot.hosts.some(({ host, report }) => host.id === id && report === null);
     if (isSilent) return outcome("down", `${id} may take part again, but does not answer. Start it`);
+    if (look.state.kind === "proxy" && look.state.by === null)
+      return outcome(look.state.state, `${id} was not offline`);
     if (!options.wait || look.state.kind === "proxy") return outcome("in transition", `${id} is coming back`);
     const tellAtMs = context.clock.monotonicMs() + PATIENCE_MS;
     let hasTold = false;

@@ -283,3 +283,7 @@ describe("with a copy of the file that lacks decisions, node", () => {
     expect((await node("remove", "host-b", "--json")).out).toContain('"changed":false');
   });
 });
+
+test("node online does not say that a proxy comes back which was not offline", async () => {
+  expect(await node("online", "proxy-1")).toMatchObject({ code: 0, out: "proxy-1 was not offline" });
+});
