@@ -4,6 +4,7 @@ import { isAbsolute, resolve } from "node:path";
 import type { Command } from "commander";
 import type { Config, TlsFiles } from "../../../shared/config/settings/config.ts";
 import { parseAddress } from "../../../shared/net/address.ts";
+import { ownAddresses } from "../../../shared/net/this-machine.ts";
 import { misused } from "../../../shared/errors.ts";
 import {
   NEW_CONFIG,
@@ -66,7 +67,8 @@ export function joinCommand(command: Command, context: CommandContext): void {
 async function run(address: string, options: Options, context: CommandContext): Promise<void> {
   const chosen = choose(address, options, context);
   const { newcomer, file } = chosen;
-  if (newcomer.doubt !== null && !options.json) context.warn(`warning: ${newcomer.doubt}`);
+  for (const doubt of [newcomer.doubt, newcomer.foreignAddress(ownAddresses())])
+    if (doubt !== null && !options.json) context.warn(`warning: ${doubt}`);
   if (options.dryRun) return await plan(chosen, options, context);
   const spinner = new Spinner(context, "checking this machine");
   const onStep = (step: string): void => spinner.setText(step);

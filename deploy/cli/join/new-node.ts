@@ -1,4 +1,5 @@
 /** Builds the new node from the command line, and the cluster's configuration with it. */
+import { isIPv4 } from "node:net";
 import { dirname, resolve } from "node:path";
 import type { Config, HostConfig } from "../../../shared/config/settings/config.ts";
 import { effectiveConfig } from "../../../shared/live-config/effective-config.ts";
@@ -59,6 +60,21 @@ export class NewNode {
     const { host } = this;
     if (host === null || !isLoopback(host.advertise.host) || isLoopback(host.control.host)) return null;
     return `proxies on other machines cannot reach ${formatAddress(host.advertise)}. If there are any, give --listen the address of this machine, as --control has it`;
+  }
+
+  /**
+   * Returns a warning if the node would listen on an address that is not among `own`. No error, because a script may join from
+   * another container. The `listen` of a proxy may be a floating address.
+   */
+  foreignAddress(own: ReadonlySet<string>): string | null {
+    const node = this.#node;
+    const bound = node.kind === "host" ? [node.host.listen, node.host.control] : [node.proxy.admin, node.proxy.gossip];
+    const foreign = bound.find(
+      (one) => isIPv4(one.host) && !isLoopback(one.host) && !isWildcard(one) && !own.has(one.host),
+    );
+    if (foreign === undefined) return null;
+    const found = [...own].filter((one) => isIPv4(one) && !isLoopback(one)).join(", ") || "none in a network";
+    return `${this.id} cannot listen on ${foreign.host}, because this machine does not have that address; it has ${found}. If it has joined with a wrong one, run hotspare node offline and node remove, delete its entry here, and join again`;
   }
 
   /**

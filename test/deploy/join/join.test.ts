@@ -117,6 +117,14 @@ describe("a machine that joins", () => {
     expect(await cluster.join(token)).toMatchObject({ code: 0 });
   });
 
+  it("is warned of a mistyped address that it does not have", async () => {
+    const cluster = await invitingCluster(folder);
+    const { token } = await cluster.invite();
+    const mistyped = ["--id", "host-d", "--listen", "192.0.2.104:7100", "--control", "192.0.2.104:7101", "--dry-run"];
+    expect((await cluster.join(token, ...mistyped)).err).toContain("host-d cannot listen on 192.0.2.104");
+    expect((await cluster.join(token, "--dry-run")).err).toBe("");
+  });
+
   it("is registered beside others that join at the same moment", async () => {
     const cluster = await invitingCluster(folder);
     const machines = ["e", "f", "g"].map((name, at) => {
