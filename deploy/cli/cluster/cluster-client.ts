@@ -156,7 +156,8 @@ export class ClusterClient {
         // same decision.
         if (!isTransient(error)) throw error;
         last = error;
-        unfinished = unfinishedError(error, report?.probe.reason ?? null, name === "decide") ?? unfinished;
+        const ofVault = report?.probe.ok === false ? (report.probe.reason ?? null) : null;
+        unfinished = unfinishedError(error, ofVault, name === "decide") ?? unfinished;
       }
     }
     throw unfinished ?? last;

@@ -70,6 +70,6 @@ export function unfinishedError(error: unknown, ofVault: string | null, isDecisi
   const later = isDecision
     ? " The decision may still take effect when the vault is back: look at hotspare status then."
     : "";
-  const message = `${what} runs, but has not finished in time. ${cause}.${later} Run hotspare doctor`;
+  const message = `${what} answered at first, but has not finished in time. ${cause}.${later} Run hotspare doctor`;
   return new HotspareError(error.code, { what, address, reason }, { message, cause: error });
 }

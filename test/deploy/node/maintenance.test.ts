@@ -89,7 +89,10 @@ test("maintenance on blames the vault for which hosts wait, and says that it may
   // Only the limit of a decision is that long.
   const after: typeof systemClock.after = (delayMs, run) => systemClock.after(delayMs > 14_000 ? 300 : delayMs, run);
   const { code, err } = await nodes.run(["maintenance", "on", "--reason", "x"], undefined, { ...systemClock, after });
-  expect([code, err]).toEqual([69, expect.stringMatching(/runs, but .* waits for the vault.* may still take effect/)]);
+  expect([code, err]).toEqual([
+    69,
+    expect.stringMatching(/answered at first, but .* waits for the vault.* may still take effect/),
+  ]);
   vault.resolve();
   await until(() => nodes.decisions.maintenance !== null);
 });
