@@ -1,4 +1,4 @@
-/** The one case in which a move of a pool loses answered writes. Every command that moves pools says so first. */
+/** Warns that a move of a pool discards the writes which a server has answered inside an open transaction. */
 import { openTransaction } from "../../../shared/wire/program-report.ts";
 import type { ClusterSnapshot } from "./cluster-client.ts";
 import type { Order } from "./operation.ts";
@@ -17,7 +17,7 @@ export const discardedWrites = ({ hosts }: ClusterSnapshot, pools: readonly stri
       ),
   );
 
-/** For a command that does not show its effects and ask. With `--json` scripts parse the standard error as one error. */
+/** Prints the warnings, for a command that asks no question. With `--json` it prints none: scripts parse the standard error. */
 export function warnOfDiscardedWrites({ snapshot, options, context }: Order, pools: readonly string[]): void {
   if (!options.json) for (const loss of discardedWrites(snapshot, pools)) context.warn(`warning: ${loss}`);
 }

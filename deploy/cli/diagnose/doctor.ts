@@ -29,7 +29,7 @@ async function run(config: Config, { json }: CommandOptions, context: CommandCon
   refuse(findings);
 }
 
-/** Within this time all nodes have heard of a decision, and run with it. */
+/** The doctor waits this long for nodes to apply a decision. */
 const DECISION_MS = 4000;
 
 /** A node that has not yet read a new file or a new decision needs no restart. */
@@ -39,7 +39,7 @@ async function settledFacts(config: Config, context: CommandContext): Promise<Do
   return mayLackDecision(facts) ? askWithin(DECISION_MS, context.clock, ask, (now) => !mayLackDecision(now)) : facts;
 }
 
-/** Decisions add and remove whole entries. They do not say when they were made. */
+/** Returns whether nodes differ only in whole entries, which decisions add and remove. No report says how old a decision is. */
 function mayLackDecision({ config, decisions, hosts, status, differences }: DoctorFacts): boolean {
   const hashes = [...hosts.map(({ report }) => report), ...status.proxies].map(
     (node) => node?.configHash ?? config.hash,
