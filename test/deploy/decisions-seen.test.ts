@@ -1,4 +1,6 @@
 /** Commands that only read show the operators' decisions. The nodes are fakes. */
+import { utimesSync } from "node:fs";
+import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { temporaryFolder } from "../shared/config/example-config.ts";
 import { FakeNodes } from "./fake-nodes.ts";
@@ -86,5 +88,9 @@ test("the doctor gives nodes time to hear of a decision, before it asks for thei
   const offline = [{ node: "proxy-2", ...decided, last: false }];
   nodes.decisions = { ...nodes.decisions, revision: 1, offline };
   nodes.reported = (host) => nodes.report(host, { role: "standby" }, { configHash });
+  // With a former host, the default of `preferred` differs, too.
+  const former = '  - { id: host-z, listen: "127.0.0.1:3", control: "127.0.0.1:4", data: ./z }';
+  nodes.runsWith = (text) => text.replace(/^hosts:$/m, `hosts:\n${former}`);
+  utimesSync(join(folder, "hotspare.yaml"), 0, 0);
   expect((await nodes.run(["doctor"])).out).toContain("is valid, and so is that of 3 nodes");
 });

@@ -3,11 +3,13 @@
  * they receive. The production code applies decisions; the test sets their effects.
  */
 import { randomBytes } from "node:crypto";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import Fastify, { type FastifyInstance } from "fastify";
 import type { Clock } from "../../shared/clock.ts";
+import { parseConfigText } from "../../shared/config/load-config.ts";
+import { configurationAnswer } from "../../shared/live-config/configuration-answer.ts";
 import { HotspareError } from "../../shared/errors.ts";
 import { parseBootId, parseNodeId } from "../../shared/ids.ts";
 import { applyDecision, NO_DECISIONS, type Decisions } from "../../shared/formats/revisions/decisions.ts";
@@ -41,6 +43,8 @@ export class FakeNodes {
   /** By proxy, how many revisions it is behind. */
   readonly behind = new Map<string, number>();
   readonly revisions: Revision[] = [];
+  /** Turns the text of the file into that with which hosts say that they run; `null`: they do not say. */
+  runsWith: ((text: string) => string) | null = null;
   /** Decisions wait for it. */
   vault: Promise<void> = Promise.resolve();
   /** Whether another operator always decides first. */
@@ -164,6 +168,16 @@ export class FakeNodes {
       decide: async (body) => {
         await this.vault;
         return this.#note(id, "decide", body, this.#decide(body));
+      },
+      configuration: async () => {
+        if (this.runsWith === null)
+          throw new HotspareError("HS_MESSAGE_INVALID", {
+            field: "message",
+            found: "configuration",
+            accepted: "another",
+          });
+        const config = parseConfigText(this.runsWith(readFileSync(this.#file, "utf8")), this.#file, { SECRET });
+        return configurationAnswer({ config, problem: null, pendingRestart: [] });
       },
       work: async (body) => ({ result: await this.worked(body) }),
       revisions: async () => ({ revisions: this.revisions, decisions: this.decisions }),

@@ -9,6 +9,7 @@ import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 import { withClient } from "../cluster/with-client.ts";
 import { askCopies, askedNodes, type NodeCopy } from "../cluster/copies/ask-copies.ts";
 import { askOnceRead } from "../cluster/copies/ask-once-read.ts";
+import { isOfEntry } from "../cluster/copies/config-differences.ts";
 import { silentHostsFirst } from "../cluster/copies/restart-advice.ts";
 import { oddCopy, onlyWaits, writesOf } from "../diagnose/findings/evidence/odd-copy.ts";
 import { configuredCommand, type CommandContext, type CommandOptions } from "../terminal/command.ts";
@@ -25,12 +26,10 @@ async function run(written: Config, { config: file, json }: CommandOptions, cont
   refuseOtherCluster(written, context.env);
   // A node that cannot write to its file runs with the pools and nodes that commands have added all the same.
   const config = await currentConfig(written, context);
-  const nodes = await askOnceRead(
-    config.file,
-    context.clock,
-    () => askCopies(config, context),
-    (copies) => copies.every(onlyWaits),
-  );
+  const nodes = await askOnceRead(config.file, context.clock, () => askCopies(config, context), {
+    isRead: (copies) => copies.every(onlyWaits),
+    mayLackDecision,
+  });
   context.print(json ? JSON.stringify({ file: config.file, hash: config.hash, nodes }) : nodes.map(textOf).join("\n"));
   const differing = nodes.filter((node) => !isAlike(node));
   if (differing.length > 0) {
@@ -64,6 +63,9 @@ async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: Com
   const reason = odd?.reason ?? (wrong.length > 0 ? "a file is not valid" : "they wait for a restart");
   return { reason, mend: mends.join(". Then ") };
 }
+
+const mayLackDecision = (copies: readonly NodeCopy[]): boolean =>
+  copies.some((copy) => !onlyWaits(copy) && copy.differences.some(isOfEntry));
 
 /** The file of such a node is the same. It runs with the former one until it restarts. */
 const hasFile = (node: NodeCopy): boolean => node.differences.length > 0 && onlyWaits(node);

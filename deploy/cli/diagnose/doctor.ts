@@ -8,8 +8,8 @@ import type { ExplainedFinding } from "./findings/explained-findings.ts";
 import { findingsText } from "./findings-text.ts";
 import { gatherFacts } from "./gather-facts.ts";
 import { Spinner } from "../terminal/spinner.ts";
-import { askOnceRead, askWithin } from "../cluster/copies/ask-once-read.ts";
-import { THERE } from "../cluster/copies/config-differences.ts";
+import { askOnceRead } from "../cluster/copies/ask-once-read.ts";
+import { isOfEntry } from "../cluster/copies/config-differences.ts";
 import type { DoctorFacts } from "./findings/evidence/facts.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
 
@@ -23,28 +23,23 @@ export function doctorCommand(command: Command, context: CommandContext): void {
 async function run(config: Config, { json }: CommandOptions, context: CommandContext): Promise<void> {
   refuseOtherCluster(config, context.env);
   const spinner = new Spinner(context, "checking the cluster");
-  const facts = await settledFacts(config, context).finally(() => spinner.end());
+  const facts = await askOnceRead(config.file, context.clock, () => gatherFacts(config, context), {
+    isRead: ({ differences }) => differences.size === 0,
+    mayLackDecision,
+  }).finally(() => spinner.end());
   const findings = diagnose(facts);
   context.print(json ? JSON.stringify({ cluster: config.cluster, findings }) : findingsText(findings, context.colours));
   refuse(findings);
 }
 
-/** The doctor waits this long for nodes to apply a decision. */
-const DECISION_MS = 4000;
-
-/** A node that has not yet read a new file or a new decision needs no restart. */
-async function settledFacts(config: Config, context: CommandContext): Promise<DoctorFacts> {
-  const ask = (): Promise<DoctorFacts> => gatherFacts(config, context);
-  const facts = await askOnceRead(config.file, context.clock, ask, ({ differences }) => differences.size === 0);
-  return mayLackDecision(facts) ? askWithin(DECISION_MS, context.clock, ask, (now) => !mayLackDecision(now)) : facts;
-}
-
-/** Returns whether nodes differ only in whole entries, which decisions add and remove. No report says how old a decision is. */
+/** A node that has not yet applied a decision needs no restart. */
 function mayLackDecision({ config, decisions, hosts, status, differences }: DoctorFacts): boolean {
   const hashes = [...hosts.map(({ report }) => report), ...status.proxies].map(
     (node) => node?.configHash ?? config.hash,
   );
-  const isOfEntries = [...differences.values()].flat().every(({ runs, file }) => runs === THERE || file === THERE);
+  // A node may have applied the decision between its report and the question for its differences.
+  const found = [...differences.values()].flat();
+  const isOfEntries = found.length === 0 || found.some(isOfEntry);
   return decisions.revision > 0 && isOfEntries && hashes.some((hash) => hash !== config.hash);
 }
 

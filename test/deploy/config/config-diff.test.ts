@@ -96,6 +96,18 @@ it("config diff gives nodes time to read a file that has just changed", async ()
   expect([code, out]).toEqual([0, "host-a: same as the file\nproxy-1: same as the file"]);
 });
 
+it("config diff gives nodes time to drop a host that was just removed", async () => {
+  await cluster();
+  const old = parseConfigText(text.replace("health:", `${HOST_B}health:`), file, {});
+  let asked = 0;
+  standings["host-a"] = {
+    get config() {
+      return (asked += 1) === 1 ? old : loadConfig(file, {});
+    },
+  };
+  expect(await diff()).toMatchObject({ code: 0, out: "host-a: same as the file\nproxy-1: same as the file" });
+});
+
 it("config diff calls no copy odd if nodes only wait for a restart", async () => {
   await cluster();
   const before = { config: parseConfigText(text, file, {}), pendingRestart: ["rejoin"] };

@@ -15,6 +15,9 @@ export const THERE = "there";
 const ABSENT = "not there";
 const GIVEN = "given";
 
+/** Decisions add and remove whole entries of nodes and pools. Defaults such as `preferred` then differ, too. */
+export const isOfEntry = ({ runs, file }: Difference): boolean => runs === THERE || file === THERE;
+
 export function configDifferences(file: Config, values: Answer<"configuration">["values"]): readonly Difference[] {
   const [here, there] = [comparable(flatConfig(file)), comparable(values)];
   const found = new Map<string, Difference>();
