@@ -59,17 +59,20 @@ export function sendError({ id, control }: Pick<HostConfig, "id" | "control">, r
 
 /**
  * Returns the error for a host that has just reported, and then has not finished a message about the vault; `null` for any
- * other failure. That host goes on waiting for the vault, so a decision may be written after the command has failed.
+ * other failure. That host may have written a decision before its connection broke, or may write it when the vault is back.
  */
 export function unfinishedError(error: unknown, ofVault: string | null, isDecision: boolean): HotspareError | null {
   if (!(error instanceof HotspareError) || error.code !== "HS_UNREACHABLE") return null;
   const { details } = error;
   const [what, address, reason] = [String(details["what"]), String(details["address"]), String(details["reason"])];
+  const withMessage = (message: string): HotspareError =>
+    new HotspareError("HS_UNREACHABLE", { what, address, reason }, { message, cause: error });
+  if (isDecision && reason.startsWith("reset: "))
+    return withMessage(`${error.message}. ${what} may have written the decision first: look at hotspare status`);
   if (!LATE.test(reason.replace(/^timeout: /, ""))) return null;
   const cause = ofVault === null ? "It probably waits for the vault" : `It waits for the vault: ${ofVault}`;
   const later = isDecision
     ? " The decision may still take effect when the vault is back: look at hotspare status then."
     : "";
-  const message = `${what} answered at first, but has not finished in time. ${cause}.${later} Run hotspare doctor`;
-  return new HotspareError(error.code, { what, address, reason }, { message, cause: error });
+  return withMessage(`${what} answered at first, but has not finished in time. ${cause}.${later} Run hotspare doctor`);
 }

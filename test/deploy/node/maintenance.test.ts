@@ -96,3 +96,11 @@ test("maintenance on blames the vault for which hosts wait, and says that it may
   vault.resolve();
   await until(() => nodes.decisions.maintenance !== null);
 });
+
+test("maintenance on says that it may have taken effect if the only host dies before its answer", async () => {
+  await Promise.all([nodes.kill("host-b"), nodes.kill("host-c")]);
+  nodes.decided = () => void nodes.kill("host-a");
+  const { code, err } = await maintenance("on", "--reason", "x");
+  expect([code, err]).toEqual([69, expect.stringContaining("host-a may have written the decision first")]);
+  expect(nodes.decisions.maintenance).not.toBeNull();
+});
