@@ -12,7 +12,7 @@ import type { WorkerWritten } from "../app-worker.ts";
 import type { Pool } from "../pool.ts";
 import type { PoolAccess } from "../../commit/pool-access.ts";
 import { lsn } from "../../../shared/position.ts";
-import { missingPackageOf } from "../modules/missing-package.ts";
+import { missingImportOf } from "../modules/missing-package.ts";
 import { ChangedRows } from "./changed-rows.ts";
 import { handleWorkerCall } from "./handle-worker-call.ts";
 import { WorkerTexts } from "./worker-texts.ts";
@@ -82,16 +82,16 @@ export class AppWorkers {
     return `the worker ${module} ${text}`.slice(0, MAX_PROBLEM_LETTERS);
   }
 
-  /** The host checks only while no worker runs, because a worker reports its own error. It stops once it has found all packages. */
+  /** The host checks only while no worker runs, because a worker reports its own error. It stops once it has found all imports. */
   #packageProblem(): string | null {
     const { module, clock } = this.#options;
     if (this.running > 0) return null;
     if (clock.monotonicMs() >= this.#packages.lookMs) {
-      const missing = missingPackageOf(module);
+      const missing = missingImportOf(module);
       this.#packages = { missing, lookMs: missing === null ? Infinity : clock.monotonicMs() + LOOK_MS };
     }
     const { missing } = this.#packages;
-    const text = `the worker ${module} needs the package ${missing}, which is missing on this machine`;
+    const text = `the worker ${module} needs the ${missing}, which is missing on this machine`;
     return missing === null ? null : text.slice(0, MAX_PROBLEM_LETTERS);
   }
 

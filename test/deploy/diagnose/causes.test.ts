@@ -605,6 +605,13 @@ test("a standby that lacks a package of the worker needs that package, and no ot
   expect(found?.mend).toContain(`install the packages of the application on the machine of ${standby.host.id}`);
 });
 
+test("a standby that lacks a file which the worker imports needs the files of the application", () => {
+  const workerProblem = "the worker /opt/jobs.js needs the file /opt/mail.js, which is missing on this machine";
+  const hosts = [primary, { ...standby, report: report({ host: standby.host.id }, { workerProblem }) }];
+  const found = diagnose(facts({ hosts })).find(({ text }) => text.includes(workerProblem));
+  expect(found?.mend).toContain(`copy all files of the application to the machine of ${standby.host.id}`);
+});
+
 test("an old host needs only the application of the primary, although a third host has an earlier text of the entry", () => {
   const unfit = "The pool's state contains the schema entry b, which this application does not know";
   const edited = "Cannot apply the schema entry b: its text was changed after it ran";

@@ -102,6 +102,8 @@ function failingWorkers(facts: DoctorFacts): readonly FindingLine[] {
           `install the packages of the application on the machine of ${host}, as on the others`,
         ),
       ];
+    if (/ needs the file .+, which is missing/.test(workerProblem))
+      return [lastingError(SUBJECT, text, `copy all files of the application to the machine of ${host}`)];
     if (workerProblem.startsWith(NOT_LOADED))
       return [warning(SUBJECT, text, "let `run` start Node.js directly, or remove start: loaded")];
     // A worker calls the primary, which rejects a message of another time.

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { missingPackageOf } from "../../../../host/app/modules/missing-package.ts";
+import { missingImportOf } from "../../../../host/app/modules/missing-package.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 test.each([
@@ -27,5 +27,17 @@ test.each([
   writeFileSync(join(folder, "package.json"), '{ "name": "shop", "exports": "./helper.js" }');
   writeFileSync(join(folder, "helper.js"), 'import "of-helper";\nimport "./jobs.js";');
   writeFileSync(join(folder, "jobs.js"), source);
-  expect(missingPackageOf(join(folder, "jobs.js"))).toBe(name);
+  expect(missingImportOf(join(folder, "jobs.js"))).toBe(name && `package ${name}`);
+});
+
+test.each([
+  ['import { send } from "./mailer.ts";', "mailer.ts"],
+  ['import { send } from "./helper.js";', null],
+  ['import type { Mail } from "./mailer.ts";', null],
+  ['import { send } from "./mailer";', null],
+])("a worker with %j lacks the file %s", (source, name) => {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, "helper.ts"), "");
+  writeFileSync(join(folder, "jobs.ts"), source);
+  expect(missingImportOf(join(folder, "jobs.ts"))).toBe(name && `file ${join(folder, name)}`);
 });
