@@ -6,6 +6,7 @@ import type { PoolForecast } from "./forecast.ts";
 import type { Pause } from "./pause-forecast.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { OPEN_TRANSACTION } from "../../../shared/wire/program-report.ts";
+import { machineOf } from "../cluster/machine/nodes-on-this-machine.ts";
 
 export function forecastText(forecasts: readonly PoolForecast[], entries: readonly string[]): string {
   const isOpen = forecasts.some(({ remarks }) => remarks.some((remark) => remark.includes(OPEN_TRANSACTION)));
@@ -54,4 +55,17 @@ export function proxyAddressTexts({ proxies }: Config, killed: ReadonlySet<strin
       const ways = left.length === 0 ? "there is no other proxy" : `${left.join(", ")} would be left`;
       return `${id}: clients at ${formatAddress(advertise)} lose their connections and the requests on them; ${ways}`;
     });
+}
+
+/** The lines on machines that disappear count only the named nodes. Returns a remark if those machines have others. */
+export function neighbourTexts(config: Config, killed: ReadonlySet<string>): readonly string[] {
+  const machines = new Set([...killed].map((id) => machineOf(config, id)));
+  const others = [...config.hosts, ...config.proxies]
+    .map(({ id }) => id)
+    .filter((id) => !killed.has(id) && machines.has(machineOf(config, id)));
+  if (others.length === 0) return [];
+  const all = [...killed, ...others].join(",");
+  return [
+    `this forecast assumes that ${others.join(", ")} would survive. For the loss of whole machines use --kill ${all}`,
+  ];
 }

@@ -27,7 +27,7 @@ import {
 } from "../terminal/command.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { findHost } from "../cluster/find-host.ts";
-import { proxyAddressTexts, forecastText } from "./forecast-text.ts";
+import { proxyAddressTexts, forecastText, neighbourTexts } from "./forecast-text.ts";
 import { forecastLoss, readCluster, type LossForecast } from "./forecast-loss.ts";
 import { forecastDoubts } from "./forecast-doubts.ts";
 import { safeText } from "../terminal/safe-text.ts";
@@ -69,6 +69,7 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
   const entries = proxyAddressTexts(config, killed);
   const texts = [
     ...(members.text === null ? [] : [members.text]),
+    ...neighbourTexts(config, killed),
     ...entries,
     ...addresses.map(addressForecastText),
     ...loneTexts,

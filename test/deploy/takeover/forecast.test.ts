@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { HostReply } from "../../../deploy/cli/cluster/cluster-client.ts";
 import { forecast, type PoolForecast, type FailureScenario } from "../../../deploy/cli/takeover/forecast.ts";
-import { proxyAddressTexts, forecastText } from "../../../deploy/cli/takeover/forecast-text.ts";
+import { proxyAddressTexts, forecastText, neighbourTexts } from "../../../deploy/cli/takeover/forecast-text.ts";
 import { forecastPauses } from "../../../deploy/cli/takeover/pause-forecast.ts";
 import { estimateTakeover, medianOf } from "../../../deploy/cli/takeover/takeover-times.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
@@ -295,6 +295,14 @@ test("the forecast counts a killed proxy as a lost entrance, and names the other
     expect.stringMatching(/10\.0\.0\.1:8080 lose.*10\.0\.0\.2:8080 would/),
   ]);
   expect(proxyAddressTexts(config, new Set(["proxy-1", "proxy-2"]))[0]).toContain("no other proxy");
+});
+
+test("the forecast says that it lets the proxy on the machine of a killed host survive", () => {
+  const apart = clusterOf(2);
+  const [host, proxy] = [apart.hosts[0]!, apart.proxies[0]!];
+  const config = { ...apart, hosts: [{ ...host, control: { ...host.control, host: proxy.gossip.host } }] };
+  expect(neighbourTexts(config, new Set([host.id]))).toEqual([expect.stringMatching(/--kill host-a,proxy-1$/)]);
+  expect(neighbourTexts(config, new Set([host.id, proxy.id]))).toEqual([]);
 });
 
 test("no host would serve a pool whose program only the primary has", () => {

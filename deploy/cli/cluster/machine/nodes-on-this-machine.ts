@@ -52,3 +52,9 @@ const addressesOf = (name: string): Promise<readonly string[]> =>
     (found) => found.map(({ address }) => address),
     () => [],
   );
+
+/** Returns a name that all nodes of one machine share. A loopback address says nothing about the machine. */
+export function machineOf({ hosts, proxies }: Config, id: string): string {
+  const address = hosts.find((one) => one.id === id)?.control ?? proxies.find((one) => one.id === id)?.gossip;
+  return address === undefined || isLoopback(address.host) || isWildcard(address) ? id : address.host;
+}

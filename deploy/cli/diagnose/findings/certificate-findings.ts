@@ -11,7 +11,8 @@ import {
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
 import { hasBrokenCertificate, ONLY_ONE_HAS_TLS, refusingBy, type RefusingNode } from "./evidence/trust.ts";
-import { viewLines, machineOf } from "./view-lines.ts";
+import { viewLines } from "./view-lines.ts";
+import { machineOf } from "../../cluster/machine/nodes-on-this-machine.ts";
 import { commandLine } from "../../terminal/command-line.ts";
 
 const SUBJECT = "certificates";
@@ -27,7 +28,7 @@ export function certificateFindings(facts: DoctorFacts): readonly FindingLine[] 
     ...own,
     ...viewLines(facts, SUBJECT),
     ...refusing.map((node) => ({
-      ...(refusedByClock(node, isOurs) ?? refused(node, machineOf(facts, node.id))),
+      ...(refusedByClock(node, isOurs) ?? refused(node, machineOf(facts.config, node.id))),
       states: [trouble.node(node.id)],
     })),
   ];

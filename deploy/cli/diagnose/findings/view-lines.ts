@@ -9,7 +9,7 @@ import { OF_HOST } from "../../../../proxy/status/reported-fields.ts";
 import type { HostStatus, PoolStatus } from "../../../../proxy/status/status-view.ts";
 import { maintenanceAt, poolDecisions } from "../../../../shared/formats/revisions/decisions.ts";
 import { exportEntry, isSealedByCopy } from "../../../../shared/formats/revisions/pool-decisions.ts";
-import { isLoopback, isWildcard } from "../../../../shared/net/address.ts";
+import { machineOf } from "../../cluster/machine/nodes-on-this-machine.ts";
 import type { CertificateConcern } from "../../../../shared/wire/message-fields.ts";
 import { reportedPools, type DoctorFacts } from "./evidence/facts.ts";
 
@@ -32,7 +32,7 @@ export const otherViewLines = (facts: DoctorFacts): readonly FindingLine[] =>
   allLines(facts).filter(({ subject }) => !PLACED.some((placed) => placed === subject));
 
 function allLines(facts: DoctorFacts): readonly FindingLine[] {
-  const around = { ...UNDER_SYSTEMD, busy: facts.busy, machineOf: (id: string) => machineOf(facts, id) };
+  const around = { ...UNDER_SYSTEMD, busy: facts.busy, machineOf: (id: string) => machineOf(facts.config, id) };
   return findingsOf(doctorView(facts), around).flatMap(({ lines = [] }) => lines);
 }
 
@@ -82,10 +82,3 @@ const hostsOf = ({ hosts, status, config }: DoctorFacts): readonly HostStatus[] 
   }));
 
 const UNKNOWN_HOST = { role: null, health: "unknown", reason: null, version: null, configHash: null, alarms: [] };
-
-/** Nodes of one machine use the same files. A loopback address says nothing about the machine. */
-export function machineOf({ config }: DoctorFacts, id: string): string {
-  const host = config.hosts.find((one) => one.id === id)?.control;
-  const address = host ?? config.proxies.find((one) => one.id === id)?.gossip;
-  return address === undefined || isLoopback(address.host) || isWildcard(address) ? id : address.host;
-}
