@@ -6,6 +6,8 @@ import { HotspareError } from "../../../shared/errors.ts";
 /** Usual names of databases. */
 const ENDINGS = /\.(?:db3?|sqlite3?|s3db|sl3)$/i;
 
+const MAX_NAMES = 10;
+
 /**
  * The state of an existing server is a folder with any number of databases.
  * @param present the server's data folder, if only databases count that it still has.
@@ -23,6 +25,8 @@ export function databaseIn(place: string, wanted: string | undefined, present: s
   const chosen =
     wanted === undefined ? (found.length === 1 ? found[0] : undefined) : files.find((name) => name === wanted);
   if (chosen !== undefined) return join(place, chosen);
-  const names = found.length === 0 ? "there is none" : `there are ${found.join(", ")}`;
-  throw new HotspareError("HS_USAGE", { reason: `name a database of the server with --database: ${names}` });
+  if (files.length === 0)
+    throw new HotspareError("HS_USAGE", { reason: "the server had no files at that time. Name a later one" });
+  const names = (found.length === 0 ? files.slice(0, MAX_NAMES) : found).join(", ");
+  throw new HotspareError("HS_USAGE", { reason: `name a database of the server with --database: there are ${names}` });
 }

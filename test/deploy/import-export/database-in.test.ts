@@ -16,3 +16,11 @@ test("a database that the server has deleted since is no choice for undo, which 
   expect(() => databaseIn(past, undefined)).toThrow("there are");
   expect(databaseIn(past, "backup.db")).toBe(join(past, "backup.db"));
 });
+
+test("a state without a database does not ask for the name of one, and one with other files lists them", () => {
+  const early = join(root, "early");
+  mkdirSync(early);
+  for (const wanted of [undefined, "shop.db"]) expect(() => databaseIn(early, wanted)).toThrow("no files at that time");
+  writeFileSync(join(early, "store"), "");
+  expect(() => databaseIn(early, "shop.db")).toThrow("there are store");
+});
