@@ -229,6 +229,18 @@ test("undo says that --table leaves the lines of the orders out", async () => {
   expect(shop.printed).not.toContain("In lines");
 });
 
+test("undo names the table of the orders if --table has only the lines that a cascade has deleted", async () => {
+  const shop = new Shop(`${ORDERS}; ${LINES["numbers of their own"]}`);
+  shop.order("ann", "piano", "pen");
+  shop.remember();
+  shop.db.exec("delete from orders");
+  await shop.undo({ table: "lines", dryRun: true });
+  expect(shop.printed).toContain("may refer to orders, which lacks 1 of its own. Then add orders to --table");
+  await expect(shop.undo({ table: "lines" })).rejects.toThrow("Add the tables to which these rows refer");
+  await shop.undo({ table: "lines,orders" });
+  expect([shop.orders, shop.printed.includes("may refer")]).toEqual([["ann: pen,piano"], false]);
+});
+
 test("a repeated undo knows the orders that are back, after the program has worked on them", async () => {
   const shop = afterMistake(LINES["numbers of their own"]);
   await shop.undo({ renumber: "orders,lines" });

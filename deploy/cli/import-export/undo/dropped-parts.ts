@@ -1,8 +1,10 @@
-/** Says in which steps data comes back whose table or column was dropped. */
+/** Says in which steps data comes back whose table or column was dropped, or whose parent rows are gone. */
 import type { DatabaseSync } from "node:sqlite";
 import { HotspareError } from "../../../../shared/errors.ts";
 import { safeText } from "../../terminal/safe-text.ts";
-import { tablesOf, type LostRows } from "./lost-rows.ts";
+import { findLostRows, referencesOf, tablesOf, type LostRows } from "./lost-rows.ts";
+
+export const ADD_PARENTS = "Add the tables to which these rows refer to --table, or leave that option out";
 
 /** SQLite compiles no insert into a table whose parent is missing. @throws {HotspareError} HS_USAGE */
 export function requireParents(db: DatabaseSync, lost: readonly LostRows[]): void {
@@ -15,6 +17,22 @@ export function requireParents(db: DatabaseSync, lost: readonly LostRows[]): voi
   if (parents === "") return;
   const reason = `nothing was put back, because other tables refer to ${parents}, which is gone. Run this with --table ${parents} first, and then as before`;
   throw new HotspareError("HS_USAGE", { reason });
+}
+
+/** After a cascading delete, people name only the table that has lost most. @param wanted `null`: all tables. */
+export function missingParentTexts(
+  db: DatabaseSync,
+  lost: readonly LostRows[],
+  wanted: readonly string[] | null,
+): readonly string[] {
+  if (wanted === null) return [];
+  const children = lost.filter(({ deleted }) => deleted > 0);
+  const parents = new Set(children.flatMap(({ table }) => referencesOf(db, table).map(({ parent }) => parent)));
+  return findLostRows(db, [...parents.difference(new Set(lost.map(({ table }) => table)))])
+    .filter(({ deleted }) => deleted > 0)
+    .map(({ table, deleted }) =>
+      safeText(`These rows may refer to ${table}, which lacks ${deleted} of its own. Then add ${table} to --table.`),
+    );
 }
 
 /** The comparison sees only columns that both states have. @param wanted `null`: all tables. */

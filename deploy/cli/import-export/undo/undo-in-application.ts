@@ -28,6 +28,7 @@ import {
 } from "./lost-rows.ts";
 import { restoreState } from "../restore-state.ts";
 import type { TargetOptions } from "../target-file.ts";
+import { ADD_PARENTS } from "./dropped-parts.ts";
 
 interface PoolCopy {
   readonly pool: PoolId;
@@ -72,7 +73,8 @@ export async function openApplication(
             const why = reasonOf(error).includes(TAKEN)
               ? "newer rows have taken their numbers meanwhile"
               : reasonOf(error);
-            const reason = `${back} rows are back, the others are not: ${why}. The same command goes on from there`;
+            const next = why.includes("FOREIGN KEY") ? ADD_PARENTS : "The same command goes on from there";
+            const reason = `${back} rows are back, the others are not: ${why}. ${next}`;
             // A takeover is no mistake of the person, and a script may try again.
             if (isHotspareError(error) && error.retry)
               throw new HotspareError(error.code, error.details, { cause: error, message: reason });

@@ -12,6 +12,7 @@ import type { CommandContext } from "../../terminal/command.ts";
 import { findTriggerWrites, formerValues, withoutTriggers } from "./insert-triggers.ts";
 import { count, type Look, type Present, type Writing } from "./lost-rows.ts";
 import { putRowsBack } from "./put-rows-back.ts";
+import { ADD_PARENTS } from "./dropped-parts.ts";
 
 const LOCK_TIMEOUT_MS = 10_000;
 
@@ -65,7 +66,10 @@ export function putBack(db: DatabaseSync, look: Look, { withChanges, skipsTrigge
     return back;
   } catch (error) {
     if (isHotspareError(error)) throw error;
-    const reason = `nothing was put back: ${reasonOf(error)}. Try fewer tables with --table, those that others refer to first. hotspare restore --at writes the earlier state, from which your own program can copy rows`;
+    const next = /FOREIGN KEY|refer to missing/.test(reasonOf(error))
+      ? ADD_PARENTS
+      : "Try fewer tables with --table, those that others refer to first";
+    const reason = `nothing was put back: ${reasonOf(error)}. ${next}. hotspare restore --at writes the earlier state, from which your own program can copy rows`;
     throw new HotspareError("HS_USAGE", { reason }, { cause: error });
   }
 }

@@ -25,7 +25,7 @@ import { keyOption } from "../../vault-reader/open-backup.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
 import { ALL_COLUMNS, columnQuestion, onlyColumns, tablesWith } from "./changed-columns.ts";
-import { droppedColumnTexts, requireParents } from "./dropped-parts.ts";
+import { droppedColumnTexts, missingParentTexts, requireParents } from "./dropped-parts.ts";
 import { findTriggerWrites } from "./insert-triggers.ts";
 import {
   findLostRows,
@@ -232,8 +232,12 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
   requireParents(db, lost);
   const questions = questionsAbout(first);
   db.exec("rollback");
-  if (!json)
-    context.print([textOf(lost, leftAlone), ...reused.map(reusedText), ...droppedColumnTexts(db, wanted)].join("\n"));
+  const remarks = [
+    ...reused.map(reusedText),
+    ...droppedColumnTexts(db, wanted),
+    ...missingParentTexts(db, lost, wanted),
+  ];
+  if (!json) context.print([textOf(lost, leftAlone), ...remarks].join("\n"));
   requireAnswers(questions);
   const isWanted =
     reused.length > 0 ||
