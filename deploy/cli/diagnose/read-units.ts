@@ -7,6 +7,8 @@ import { DID_NOT_START } from "../../../shared/runtime/systemd-notify.ts";
 export interface UnitFacts {
   /** Units that run, and that systemd would not start after a reboot. The names lack `.service`. */
   readonly disabledUnits: readonly string[];
+  /** Units that systemd starts again and again. */
+  readonly loopingUnits: readonly string[];
   /** By the name of a unit: why its last start has failed, as its node has told systemd. */
   readonly startFailures: ReadonlyMap<string, string>;
 }
@@ -21,6 +23,7 @@ const MAX_LOOKS = 32;
 interface Unit {
   readonly name: string;
   readonly isDisabled: boolean;
+  readonly isLooping: boolean;
   readonly status: string;
   /** It is a host that systemd has started again, and that has said nothing since. */
   readonly isRetried: boolean;
@@ -39,6 +42,7 @@ export async function readUnits(env: NodeJS.ProcessEnv, clock: Clock): Promise<U
   const failed = units.filter(({ status }) => status.startsWith(DID_NOT_START));
   return {
     disabledUnits: units.filter(({ isDisabled }) => isDisabled).map(({ name }) => name),
+    loopingUnits: units.filter(({ isLooping }) => isLooping).map(({ name }) => name),
     startFailures: new Map(failed.map(({ name, status }) => [name, status.slice(DID_NOT_START.length)])),
   };
 }
@@ -61,6 +65,12 @@ function unitOf(block: string): Unit {
   // A target of the operator may start a unit that is not enabled itself.
   const isWanted = valueOf("WantedBy") !== "" || valueOf("RequiredBy") !== "";
   const isDisabled = state === "active" && valueOf("UnitFileState") === "disabled" && !isWanted;
-  const isRestarted = name.startsWith("hotspare-host@") && Number(valueOf("NRestarts")) > 0;
-  return { name, isDisabled, status, isRetried: isRestarted && state === "activating" && status === "" };
+  const isLooping = state === "activating" && Number(valueOf("NRestarts")) > 0;
+  return {
+    name,
+    isDisabled,
+    isLooping,
+    status,
+    isRetried: isLooping && name.startsWith("hotspare-host@") && status === "",
+  };
 }

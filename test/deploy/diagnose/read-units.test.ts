@@ -36,7 +36,7 @@ test("the doctor names the units that run and that nothing starts after a reboot
 });
 
 test("the doctor names no unit where systemctl is missing or fails", async () => {
-  const nothing = { disabledUnits: [], startFailures: new Map() };
+  const nothing = { disabledUnits: [], loopingUnits: [], startFailures: new Map() };
   expect(await readUnits({ PATH: temporaryFolder() }, quickClock)).toEqual(nothing);
   expect(await readUnits(withSystemctl("echo 'Failed to connect to bus' >&2; exit 1"), quickClock)).toEqual(nothing);
 });
@@ -67,4 +67,14 @@ test("the doctor waits for the reason of a host that systemd is starting again, 
   const { startFailures } = await readUnits(withSystemctl(script), quickClock);
   expect([...startFailures]).toEqual([["hotspare-host@host-b", "no package"]]);
   expect((await readUnits(withSystemctl(`printf '${unit}'`), quickClock)).startFailures.size).toBe(0);
+});
+
+test("the doctor names the units of another machine that this one starts again and again", async () => {
+  const names = ["hotspare-member@host-b", "hotspare-member@host-a"];
+  const blocks = names.map((name) => `${shown(name, "activating", "enabled")}NRestarts=49\n`);
+  const units = await readUnits(withSystemctl(`printf '${blocks.join("\n")}'`), quickClock);
+  const found = diagnose(facts({ ...units, own: new Set(["host-a"]), config: { ...facts().config, file: INSTALLED } }));
+  expect(found.filter(({ subject }) => subject === "units")).toMatchObject([
+    { mend: "run as root: systemctl disable --now hotspare-member@host-b. The nodes of this machine are host-a" },
+  ]);
 });

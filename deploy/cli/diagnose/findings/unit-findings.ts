@@ -7,7 +7,11 @@ import type { DoctorFacts } from "./evidence/facts.ts";
 
 const SUBJECT = "units";
 
-export const unitFindings = (facts: DoctorFacts): readonly FindingLine[] => [...unstarted(facts), ...disabled(facts)];
+export const unitFindings = (facts: DoctorFacts): readonly FindingLine[] => [
+  ...misplaced(facts),
+  ...unstarted(facts),
+  ...disabled(facts),
+];
 
 /** systemd keeps the last status of a unit. The doctor names it only if the host should run, and is silent or was just starting. */
 function unstarted({ hosts, startFailures, decisions, config }: DoctorFacts): readonly FindingLine[] {
@@ -22,6 +26,17 @@ function unstarted({ hosts, startFailures, decisions, config }: DoctorFacts): re
     const mend = `correct that, then run as root: systemctl restart ${unit}`;
     return [lastingError(SUBJECT, `the last start of ${id} failed: ${reason}`, mend, links)];
   });
+}
+
+/** People paste the command of one machine on another. */
+function misplaced({ loopingUnits = [], config, own }: DoctorFacts): readonly FindingLine[] {
+  if (config.file !== INSTALLED) return [];
+  const others = [...config.hosts, ...config.proxies].map(({ id }) => id).filter((id) => !own.has(id));
+  const units = loopingUnits.filter((unit) => others.some((id) => unit.endsWith(`@${id}`)));
+  if (units.length === 0) return [];
+  const text = `this machine tries to start ${units.join(", ")}, whose addresses belong to another machine`;
+  const here = own.size === 0 ? "" : `. The nodes of this machine are ${[...own].join(", ")}`;
+  return [warning(SUBJECT, text, `run as root: systemctl disable --now ${units.join(" ")}${here}`)];
 }
 
 function disabled({ disabledUnits: units = [] }: DoctorFacts): readonly FindingLine[] {

@@ -173,6 +173,8 @@ export interface DoctorFacts {
   readonly outgoingPorts: OutgoingPorts | null;
   /** Units that run on this machine, and that systemd would not start after a reboot. */
   readonly disabledUnits?: readonly string[];
+  /** Units of this machine that systemd starts again and again. */
+  readonly loopingUnits?: readonly string[];
   /** By the name of a unit on this machine: why its last start has failed. */
   readonly startFailures?: ReadonlyMap<string, string>;
   /** Only for a cluster that `hotspare up` has run. */
