@@ -105,6 +105,10 @@ function newPool({ client, pool, snapshot, options }: PoolOrder<AddOptions>): Po
     if (said !== null) requireSame(config, known, said);
     return null;
   }
+  if (decided.forgotten.includes(pool) && addedPool(pool, options) === null) {
+    const reason = `pool ${pool} was forgotten, and ${config.file} no longer has it. Write its entry there again on each machine, for a server with run and data, and repeat this. For an application, --route and --app do the same`;
+    throw new HotspareError("HS_USAGE", { reason });
+  }
   const wanted = requireSaid(pool, options);
   requireAddable(config, wanted);
   return wanted;

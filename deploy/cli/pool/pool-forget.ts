@@ -25,7 +25,7 @@ export const poolForget: CommandOperation = {
       question: `Forget pool ${pool} in this cluster?`,
       effects: [
         `The cluster removes pool ${pool} from its configuration.`,
-        "Its folder stays in the vault, and `hotspare pool add` brings it back.",
+        `Its folder stays in the vault. To bring it back, write its entry into hotspare.yaml again, and run \`hotspare pool add ${pool}\`.`,
       ],
       button: `Forget ${pool}`,
       isDone: poolDecisions(snapshot.decisions).forgotten.includes(pool),

@@ -201,3 +201,13 @@ test.each([
   expect(await pool(...args)).toMatchObject({ code: 64 });
   expect(nodes.toldOf("handover")).toEqual([]);
 });
+
+test("pool add says how a forgotten pool comes back whose entry the nodes have deleted", async () => {
+  nodes.decisions = {
+    ...nodes.decisions,
+    revision: 3,
+    pools: { added: [], exported: [], alone: [], forgotten: ["notes"] },
+  };
+  const { code, err } = await pool("add", "notes");
+  expect([code, err]).toEqual([64, expect.stringMatching(/notes was forgotten.* for a server with run and data/)]);
+});
