@@ -2,8 +2,9 @@
  * Classifies system errors: whether the share certainly published nothing, and which code a user sees. Throws anything
  * that is not a system error, because it is a bug or a simulated crash.
  */
+import { statSync } from "node:fs";
 import { HotspareError, isHotspareError, reasonOf } from "../errors.ts";
-import { accessProblem, UNIT_FOLDERS } from "./access-problem.ts";
+import { accessProblem, CURE, UNIT_FOLDERS } from "./access-problem.ts";
 
 /** The failed action, for the message. */
 export interface FaultContext {
@@ -66,7 +67,19 @@ function hintForUser(code: string, directory: string): string {
   if (process.geteuid?.() === 0)
     return ". The share gives root no rights: run this as the user of the hosts, for example with sudo -u hotspare";
   const problem = accessProblem(directory, { looks: MAX_LOOKS });
-  return problem === null ? "" : `. ${problem}`;
+  if (problem === null) return "";
+  const [reason, cure] = problem.split(CURE);
+  if (cure?.startsWith("chown") !== true || !isOfOtherUser(directory)) return `. ${problem}`;
+  return `. ${reason}. If hosts run as that owner, change nothing, and run this as that user or as root. Only if the owner is wrong, run ${cure}`;
+}
+
+/** Hosts may use the folder as that user. A `chown` for a person who only wants to read a backup would stop them. */
+function isOfOtherUser(directory: string): boolean {
+  try {
+    return ![0, process.geteuid?.()].includes(statSync(directory).uid);
+  } catch {
+    return false;
+  }
 }
 
 /**
