@@ -72,14 +72,16 @@ export async function createVaultIdentity(location: VaultLocation, identity: Vau
 export async function checkVaultIdentity(location: VaultLocation, expected: VaultId | null): Promise<VaultIdentity> {
   const found = await readVaultIdentity(location);
   if (!found) throw missing(location, expected === null);
-  if (expected !== null && found.vaultId !== expected) {
-    throw new HotspareError("HS_VAULT_FOREIGN", {
-      directory: placeLabel(location.directory),
-      found: found.vaultId,
-      accepted: expected,
-    });
-  }
+  if (expected !== null && found.vaultId !== expected) throw foreign(location.directory, found, expected);
   return found;
+}
+
+/** Members have no share. Without `vault.id`, the id of their vault follows from the name of the cluster. */
+function foreign(place: string, found: VaultIdentity, accepted: VaultId): HotspareError {
+  const details = { directory: placeLabel(place), found: found.vaultId, accepted };
+  if (!isOnMembers(place)) return new HotspareError("HS_VAULT_FOREIGN", details);
+  const message = `The vault in ${details.directory} belongs to the cluster ${found.cluster} and has the id ${found.vaultId}, but the configuration expects ${accepted}. If you have changed \`cluster\` or \`vault.id\`, write the former value again`;
+  return new HotspareError("HS_VAULT_FOREIGN", details, { message });
 }
 
 /**

@@ -50,7 +50,7 @@ type PoolOverrides = {
 
 export const SETTINGS = {
   cluster: required(clusterName, {
-    text: "Name of the cluster, in every message and in the vault.",
+    text: "Name of the cluster, in every message and in the vault. Keep it once the vault exists.",
     reload: "restart",
   }),
   copyOf: computed(clusterName, "none", {

@@ -1,7 +1,8 @@
 import fs from "node:fs";
 import path from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import type { VaultId } from "../../../shared/ids.ts";
+import { parseNodeId, type VaultId } from "../../../shared/ids.ts";
+import { formatMembersPlace } from "../../../shared/vault/members-place.ts";
 import { checkDataFolder } from "../../../shared/vault/data-folder.ts";
 import { probeVault } from "../../../shared/vault/probe-vault.ts";
 import { checkVaultIdentity, createVaultIdentity, type VaultLocation } from "../../../shared/vault/vault-identity.ts";
@@ -46,6 +47,15 @@ test("another vault at the same path is refused by its id", async () => {
     code: "HS_VAULT_FOREIGN",
     details: { directory: directory.path, found: other.vaultId, accepted: identity.vaultId },
   });
+});
+
+test("members that keep the vault of another name say that name, and blame no share", async () => {
+  await createVaultIdentity(place, other);
+  const members = [{ id: parseNodeId("host-a"), address: { host: "127.0.0.1", port: 7102 } }];
+  const renamed = formatMembersPlace({ cluster: "library", members, secret: { file: "/key" }, tls: null });
+  await expect(checkVaultIdentity({ ...place, directory: renamed }, identity.vaultId)).rejects.toThrow(
+    /belongs to the cluster demo .* write the former value again$/,
+  );
 });
 
 test("a vault of a later format is refused with its number", async () => {

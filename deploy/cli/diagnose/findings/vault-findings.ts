@@ -25,6 +25,7 @@ import {
   lastingError,
   type FindingLine,
 } from "../../../../proxy/status/findings/finding-line.ts";
+import { isOnMembers } from "../../../../shared/vault/members-place.ts";
 import { MEMBERS_WITHOUT_VAULT } from "../../../../shared/vault/vault-identity.ts";
 import { poolsOf } from "./evidence/odd-copy.ts";
 import { viewLines } from "./view-lines.ts";
@@ -172,6 +173,10 @@ function unseen({ directory, code, reason }: Extract<VaultFacts, { seen: false }
   if (config.vault.id === null)
     return lasting(
       `check that the share is mounted at ${directory}, then run hotspare init: it writes the id of the vault there`,
+    );
+  if (code === "HS_VAULT_FOREIGN" && isOnMembers(config.vault.directory))
+    return lasting(
+      "write the former cluster and vault.id into the file of each machine, and restart the nodes that have started without them",
     );
   if (code === "HS_VAULT_FOREIGN" || code === "HS_VAULT_FORMAT")
     return lasting("mount the right share there; never change vault.id to avoid this error");
