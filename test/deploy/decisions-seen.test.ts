@@ -94,3 +94,9 @@ test("the doctor gives nodes time to hear of a decision, before it asks for thei
   utimesSync(join(folder, "hotspare.yaml"), 0, 0);
   expect((await nodes.run(["doctor"])).out).toContain("is valid, and so is that of 3 nodes");
 });
+
+test("simulate does not count on the address of a proxy that is down already", async () => {
+  await nodes.kill("proxy-2");
+  const { out } = await nodes.run(["simulate", "--kill", "proxy-1"]);
+  expect(out).toContain("lose their connections and the requests on them; no other proxy would take clients");
+});

@@ -46,13 +46,17 @@ function pauseText({ when, parts, totalMs }: Pause, { writesRefused, catchesUp }
   return `${what}, ${wait} about ${Math.round(totalMs)} ms: ${figures.join(", ")}`;
 }
 
-/** Lists the proxies whose clients lose their connection, and those that are left. */
-export function proxyAddressTexts({ proxies }: Config, killed: ReadonlySet<string>): readonly string[] {
-  const left = proxies.filter(({ id }) => !killed.has(id)).map(({ advertise }) => formatAddress(advertise));
+/** Lists the proxies whose clients lose their connection, and those that are left. @param kept the survivors that answer and are online */
+export function proxyAddressTexts(
+  { proxies }: Config,
+  killed: ReadonlySet<string>,
+  kept: readonly string[],
+): readonly string[] {
+  const left = proxies.filter(({ id }) => kept.includes(id)).map(({ advertise }) => formatAddress(advertise));
   return proxies
     .filter(({ id }) => killed.has(id))
     .map(({ id, advertise }) => {
-      const ways = left.length === 0 ? "there is no other proxy" : `${left.join(", ")} would be left`;
+      const ways = left.length === 0 ? "no other proxy would take clients" : `${left.join(", ")} would be left`;
       return `${id}: clients at ${formatAddress(advertise)} lose their connections and the requests on them; ${ways}`;
     });
 }

@@ -64,9 +64,9 @@ async function run(file: Config, options: SimulateOptions, context: CommandConte
     doubts,
     obstacle,
     loneTexts,
+    entries,
   } = await ask(config, { killed, host: options.host }, context).finally(() => spinner.end());
   const pools = all.filter(({ pool }) => only === null || pool === only);
-  const entries = proxyAddressTexts(config, killed);
   const texts = [
     ...(members.text === null ? [] : [members.text]),
     ...neighbourTexts(config, killed),
@@ -91,6 +91,7 @@ const unservedThen = (pool: string, reason: string): HotspareError =>
 interface Forecasts extends LossForecast {
   readonly addresses: readonly AddressForecast[];
   readonly loneTexts: readonly string[];
+  readonly entries: readonly string[];
   readonly doubts: readonly string[];
   /** Why proxies would order no host, however fit it is. */
   readonly obstacle: string | null;
@@ -116,6 +117,7 @@ async function ask(
       ...forecastLoss(cluster, killed),
       addresses,
       loneTexts: loneProxyTexts(addresses, left, config.proxies.length),
+      entries: proxyAddressTexts(config, killed, kept),
       doubts: forecastDoubts(status, killed),
       obstacle: status.pools.some(({ able }) => able?.length === 0) ? oldVaultText(status) : null,
     };

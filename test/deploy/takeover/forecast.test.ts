@@ -291,10 +291,10 @@ describe("the forecast of how long writes would wait", () => {
 
 test("the forecast counts a killed proxy as a lost entrance, and names the others", () => {
   const config = clusterOf(2);
-  expect(proxyAddressTexts(config, new Set(["proxy-1"]))).toEqual([
+  expect(proxyAddressTexts(config, new Set(["proxy-1"]), ["proxy-2"])).toEqual([
     expect.stringMatching(/10\.0\.0\.1:8080 lose.*10\.0\.0\.2:8080 would/),
   ]);
-  expect(proxyAddressTexts(config, new Set(["proxy-1", "proxy-2"]))[0]).toContain("no other proxy");
+  expect(proxyAddressTexts(config, new Set(["proxy-1", "proxy-2"]), [])[0]).toContain("no other proxy");
 });
 
 test("the forecast says that it lets the proxy on the machine of a killed host survive", () => {
