@@ -200,8 +200,10 @@ function hasItsParents(db: DatabaseSync, { name }: Shape): string {
     const different = others.map((column) => `(new.${column} is not old.${column})`).join(" + ");
     const known = others.map((column) => `(coalesce(new.${column}, old.${column}) is not null)`).join(" + ");
     const table = quoteName(shape.name);
+    // With `--merge` a person has said that both rows stand for the same.
+    const isUnmerged = `new.${quoteName(shape.key[0] ?? "")} not in (select new from ${mergedTable(db, shape.name)})`;
     return [
-      `not exists (select 1 from past.${table} old, main.${table} new where ${isParent.join(" and ")} and (${different}) * 2 > ${known})`,
+      `not exists (select 1 from past.${table} old, main.${table} new where ${isParent.join(" and ")} and ${isUnmerged} and (${different}) * 2 > ${known})`,
     ];
   });
   return replaced.length === 0 ? "true" : replaced.join(" and ");
@@ -236,4 +238,11 @@ function withoutEqual(shape: Shape, state: "past" | "main"): string {
       sum(state <> '${state}') over (partition by ${names}) as equals
     from (${moved("past", "main")} union all ${moved("main", "past")})
   ) where state = '${state}' and nth > equals`;
+}
+
+/** Returns a table with the `new` keys of the rows that have got the key of a newer one. */
+export function mergedTable(db: DatabaseSync, table: string): string {
+  const name = `temp.${quoteName(`merged ${table}`)}`;
+  db.exec(`create table if not exists ${name} (new primary key)`);
+  return name;
 }

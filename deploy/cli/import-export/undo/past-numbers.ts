@@ -4,8 +4,8 @@
  */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
-import { parentsFirst, referencesOf, reusableKey, sameKey, shapeOf, tablesOf } from "./lost-rows.ts";
-import { hasSameUnique, mergedTable, returnedKeys } from "./returned-rows.ts";
+import { mergedTable, parentsFirst, referencesOf, reusableKey, sameKey, shapeOf, tablesOf } from "./lost-rows.ts";
+import { hasSameUnique, returnedKeys } from "./returned-rows.ts";
 import { firstReused, hasTwin, identical, same, textOf } from "./reused-keys.ts";
 
 /** What a person has said about tables. */

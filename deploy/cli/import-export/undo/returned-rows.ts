@@ -52,10 +52,3 @@ export function returnedKeys(db: DatabaseSync, table: string, firstReused: strin
 /** Returns whether `m` has a unique value of `p`. */
 export const hasSameUnique = (db: DatabaseSync, table: string): string =>
   `(${["false", ...uniqueValuesOf(db, table).map(({ isSame }) => `(${isSame}) is true`)].join(" or ")})`;
-
-/** Returns a table with the `new` keys of the rows that have got the key of a newer one. */
-export function mergedTable(db: DatabaseSync, table: string): string {
-  const name = `temp.${quoteName(`merged ${table}`)}`;
-  db.exec(`create table if not exists ${name} (new primary key)`);
-  return name;
-}

@@ -6,8 +6,18 @@
  */
 import type { DatabaseSync } from "node:sqlite";
 import { quoteName } from "../../../../host/store/sqlite/sql-tokens.ts";
-import { count, differs, referencesOf, reusableKey, sameKey, shapeOf, tablesOf, type Reference } from "./lost-rows.ts";
-import { hasSameUnique, mergedTable, returnedKeys, uniqueValuesOf } from "./returned-rows.ts";
+import {
+  mergedTable,
+  count,
+  differs,
+  referencesOf,
+  reusableKey,
+  sameKey,
+  shapeOf,
+  tablesOf,
+  type Reference,
+} from "./lost-rows.ts";
+import { hasSameUnique, returnedKeys, uniqueValuesOf } from "./returned-rows.ts";
 
 export interface ReusedKeys {
   readonly table: string;
