@@ -529,3 +529,30 @@ test.each([
   expect(shop.printed).toContain(`1 are not: the present schema refuses rows (${rule})`);
   expect(shop.db.prepare("select id from e").all()).toEqual([{ id: 2 }]);
 });
+
+test("undo --merge gives orders to a customer who has returned with other values, where no number is used again", async () => {
+  const shop = new Shop(`create table people (id integer primary key autoincrement, mail unique, name, phone, joined);
+    create table bought (id integer primary key autoincrement, person references people, item);
+    insert into people values (1, 'a@x', 'Ann', '1', 2020), (2, 'b@x', 'Bob', '2', 2021);
+    insert into bought values (1, 1, 'pen'), (2, 2, 'sofa'), (3, 2, 'lamp')`);
+  shop.remember();
+  shop.db.exec(`delete from bought where person = 2; delete from people where id = 2;
+    insert into people (mail, name, joined) values ('b@x', 'Robert', 2027)`);
+  const bought = shop.db.prepare("select name || ' ' || item as text from bought join people on people.id = person");
+  for (let run = 0; run < 2; run += 1) {
+    await shop.undo({ merge: "people" });
+    expect(bought.all().map(({ text }) => text)).toEqual(["Ann pen", "Robert sofa", "Robert lamp"]);
+  }
+});
+
+test("undo --changed says that a repeat would take back the later changes that it has kept", async () => {
+  const shop = new Shop(`create table people (id integer primary key autoincrement, name, phone);
+    insert into people (name, phone) select 'n' || value, value from json_each('[1, 2, 3, 4, 5, 6]')`);
+  shop.remember();
+  shop.db.exec("update people set phone = 0; update people set phone = 'new' || id where id < 3");
+  await shop.undo({ changed: "phone" });
+  expect(shop.printed).toContain("A repeat of this command may take them back");
+  expect(shop.printed).not.toContain("no value in common");
+  await shop.undo({ changed: "phone", dryRun: true });
+  expect(shop.printed).toContain("The 2 changed rows of people have no value in common");
+});

@@ -63,6 +63,16 @@ export function onlyColumns(
   });
 }
 
+/** A second run finds only the rows that the first one has kept, and cannot know that. @param lost as `onlyColumns` returns it */
+export const uncertainTexts = (lost: readonly LostRows[]): readonly string[] =>
+  lost
+    .filter(({ changed, isWrong }) => changed > 0 && isWrong === "true")
+    .map(({ table, changed }) =>
+      safeText(
+        `The ${changed} changed rows of ${table} have no value in common, so later changes of the program are taken back, too. After an earlier undo, only such changes may be left.`,
+      ),
+    );
+
 /**
  * Most wrong statements give all rows one value. Returns whether the row `m` still has it; `null`: the changed rows have none in
  * common.

@@ -24,7 +24,7 @@ import { plainTable } from "../../terminal/plain-table.ts";
 import { keyOption } from "../../vault-reader/open-backup.ts";
 import { vaultPlace } from "../../vault-reader/open-vault.ts";
 import { databaseIn } from "../database-in.ts";
-import { ALL_COLUMNS, columnQuestion, onlyColumns, tablesWith } from "./changed-columns.ts";
+import { ALL_COLUMNS, columnQuestion, uncertainTexts, onlyColumns, tablesWith } from "./changed-columns.ts";
 import { droppedColumnTexts, missingParentTexts, requireParents } from "./dropped-parts.ts";
 import { findTriggerWrites } from "./insert-triggers.ts";
 import {
@@ -236,6 +236,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     ...reused.map(reusedText),
     ...droppedColumnTexts(db, wanted),
     ...missingParentTexts(db, lost, wanted),
+    ...uncertainTexts(lost),
   ];
   if (!json) context.print([textOf(lost, leftAlone), ...remarks].join("\n"));
   requireAnswers(questions);
@@ -324,7 +325,7 @@ function resultText(
     ...(away > 0 ? [`${away} are not: ${whyAway(brokenRules(db, lost))}.`] : []),
     ...(later > 0
       ? [
-          `${later} rows have another value than most, so the program may have changed them again. They stay; --changed all takes them back, too.`,
+          `${later} rows have another value than most, so the program may have changed them again. They stay; --changed all takes them back, too. A repeat of this command may take them back as well.`,
         ]
       : []),
     ...(changed > 0
