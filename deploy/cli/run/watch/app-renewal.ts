@@ -54,7 +54,7 @@ const OVERTAKEN =
 const NOTICED_MS = 2000;
 const STILL_ENDS = `a host with earlier code has not ended yet, perhaps because of an open response. The new code waits for it, for ${HANDOVER_MS / 1000} s at most`;
 const STILL_SERVES =
-  "the new code waits until the serving host has handed over, perhaps because a job still runs, or the machine is busy";
+  "the new code waits until the serving host has handed over, perhaps because a job still runs, a request has no answer yet, or the machine is busy";
 const KEPT =
   "no standby could serve with this code and configuration, so the serving host goes on with the code before it";
 
