@@ -25,7 +25,10 @@ export function registerConfigSet(group: Command, context: CommandContext): void
     const config = loadConfig(file, context.env);
     const here = await nodesOnThisMachine(config, thisMachine(context.clock));
     const others = [...config.hosts, ...config.proxies].map(({ id }) => id).filter((id) => !here.has(id));
-    if (others.length > 0) context.warn(`copy the file to the machines of ${others.join(", ")}, which have their own`);
+    if (others.length > 0)
+      context.warn(
+        `copy the file to the machines of ${others.join(", ")}, which have their own. hotspare config diff also names nodes that have joined, and that this file lacks`,
+      );
   });
 }
 
