@@ -27,7 +27,7 @@ export function registerConfigSet(group: Command, context: CommandContext): void
     const others = [...config.hosts, ...config.proxies].map(({ id }) => id).filter((id) => !here.has(id));
     if (others.length > 0)
       context.warn(
-        `copy the file to the machines of ${others.join(", ")}, which have their own. hotspare config diff also names nodes that have joined, and that this file lacks`,
+        `copy the file to the machines of ${others.join(", ")}, which have their own. This list lacks nodes that have joined and are not in the file; hotspare config diff names all`,
       );
   });
 }

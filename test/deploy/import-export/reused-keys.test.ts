@@ -235,8 +235,8 @@ test("undo names the table of the orders if --table has only the lines that a ca
   shop.remember();
   shop.db.exec("delete from orders");
   await shop.undo({ table: "lines", dryRun: true });
-  expect(shop.printed).toContain("may refer to orders, which lacks 1 of its own. Then add orders to --table");
-  await expect(shop.undo({ table: "lines" })).rejects.toThrow("Add the tables to which these rows refer");
+  expect(shop.printed).toContain("may refer to orders, which lacks 1 of its own. If they do, add orders to --table");
+  await expect(shop.undo({ table: "lines" })).rejects.toThrow("Name those tables in --table, too");
   await shop.undo({ table: "lines,orders" });
   expect([shop.orders, shop.printed.includes("may refer")]).toEqual([["ann: pen,piano"], false]);
 });

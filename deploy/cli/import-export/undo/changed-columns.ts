@@ -63,13 +63,13 @@ export function onlyColumns(
   });
 }
 
-/** A second run finds only the rows that the first one has kept, and cannot know that. @param lost as `onlyColumns` returns it */
+/** Returns warnings. A second undo finds only the rows that the first one has kept, and takes them for the mistake. @param lost as `onlyColumns` returns it */
 export const uncertainTexts = (lost: readonly LostRows[]): readonly string[] =>
   lost
     .filter(({ changed, isWrong }) => changed > 0 && isWrong === "true")
     .map(({ table, changed }) =>
       safeText(
-        `The ${changed} changed rows of ${table} have no value in common, so later changes of the program are taken back, too. After an earlier undo, only such changes may be left.`,
+        `The ${changed} changed rows of ${table} have no value in common, so undo also takes back later changes of the program. If you have run it before, these rows may have only such changes.`,
       ),
     );
 

@@ -4,7 +4,8 @@ import { HotspareError } from "../../../../shared/errors.ts";
 import { safeText } from "../../terminal/safe-text.ts";
 import { findLostRows, referencesOf, tablesOf, type LostRows } from "./lost-rows.ts";
 
-export const ADD_PARENTS = "Add the tables to which these rows refer to --table, or leave that option out";
+export const ADD_PARENTS =
+  "These rows refer to missing rows of other tables. Name those tables in --table, too, or leave that option out";
 
 /** SQLite compiles no insert into a table whose parent is missing. @throws {HotspareError} HS_USAGE */
 export function requireParents(db: DatabaseSync, lost: readonly LostRows[]): void {
@@ -31,7 +32,9 @@ export function missingParentTexts(
   return findLostRows(db, [...parents.difference(new Set(lost.map(({ table }) => table)))])
     .filter(({ deleted }) => deleted > 0)
     .map(({ table, deleted }) =>
-      safeText(`These rows may refer to ${table}, which lacks ${deleted} of its own. Then add ${table} to --table.`),
+      safeText(
+        `These rows may refer to ${table}, which lacks ${deleted} of its own. If they do, add ${table} to --table.`,
+      ),
     );
 }
 
