@@ -31,7 +31,7 @@ export function startBackgroundJobs(options: BackgroundJobsOptions): () => void 
   const states = new StateHashMonitor({ ...options, hosts: others });
   const access = watchJournalAccess(options);
   return () => {
-    access.stop();
+    access?.stop();
     receipts.stop();
     large.stop();
     cleaner.stop();

@@ -17,13 +17,14 @@ export interface JournalAccessOptions {
 
 const GAP_MS = 10_000;
 
-/** Returns the task that watches. */
-export function watchJournalAccess({ pool, vault, clock }: JournalAccessOptions): RepeatingTask {
+/** Returns the task that watches, or `null` for a vault that has no rights to ask for. */
+export function watchJournalAccess({ pool, vault, clock }: JournalAccessOptions): RepeatingTask | null {
+  const forbids = vault.forbids?.bind(vault);
+  if (forbids === undefined) return null;
   let wasForbidden = false;
   const work = async (): Promise<void> => {
     const head = pool.servedHead;
-    const asked = head === null ? undefined : vault.forbids?.(recordFolder(pool.id, nextSlot(head.slot)));
-    const isForbidden = (await asked?.catch(() => false)) ?? false;
+    const isForbidden = head !== null && (await forbids(recordFolder(pool.id, nextSlot(head.slot))).catch(() => false));
     // A share may misjudge rights, so one empty record decides. After a refusal the committer keeps trying by itself.
     if (isForbidden && !wasForbidden) await pool.barrier().catch(() => undefined);
     wasForbidden = isForbidden;
