@@ -19,8 +19,7 @@ import { fieldOfPromise } from "./source/source-text.ts";
 import { stateOf } from "./inner-promises.ts";
 import { whyEmpty, type LostPart } from "./responses/lost-parts.ts";
 import { SILENT_MS, type Holder } from "./responses/silent-routes.ts";
-import { unawaitedHelper, unawaitedInHooks } from "./source/unawaited-helper.ts";
-import { applicationFiles } from "../../../shared/runtime/application-files.ts";
+import { RouteSearch } from "./source/route-search.ts";
 import { UnnamedFiles } from "./unnamed-files.ts";
 import { NO_SCHEMA } from "../../store/schema/schema-entries.ts";
 
@@ -68,11 +67,6 @@ const NO_SOCKET = /^\w+\.(?:on|once|send|close|addEventListener) is not a functi
 const NO_PLUGIN =
   'A route gets a socket only with { websocket: true }, and after await app.register(import("@fastify/websocket"))';
 
-/** The pools of a thread share its modules, so one of them searches each file for hooks. */
-const searchedFiles = new Set<string>();
-/** A response waits for the search. The first response of the next route continues it. */
-const FILES_AT_ONCE = 100;
-
 /** Places whose calls end well are named once, and no more of them than this. */
 const MAX_PLACES = 1000;
 /** A helper may prepare many statements at one place, and SQL with values in its text is new each time. */
@@ -81,6 +75,8 @@ const MAX_UNRUN = 10;
 const MAX_RESULTS = 2000;
 /** Of a statement, in the log. */
 const MAX_LETTERS = 200;
+
+const IN_SOURCE = { unawaited: HELPER_UNAWAITED } as const;
 
 const SILENT_CAUSES: Readonly<Record<Holder, string>> = {
   hook: "its handler has not begun. A hook or parser without `async` must call done()",
@@ -103,8 +99,7 @@ export class SlipLog {
   #lookups = 0;
   readonly #returns = new Set<string>();
   #results = 0;
-  readonly #routes = new Set<string>();
-  #responses = 0;
+  readonly #routes = new RouteSearch();
 
   constructor(log: Pick<Log, "error" | "warn">, { hasSchema }: { readonly hasSchema: boolean }) {
     this.#log = log;
@@ -266,27 +261,14 @@ export class SlipLog {
   /** The request is about to be answered with success. */
   succeeded(calls: PoolCalls, request: FastifyRequest): void {
     if (calls.lastFailure !== null) this.#hidden(calls);
-    if (calls.forgives && this.#responses < MAX_RESULTS) this.#readRoute(calls);
+    if (calls.forgives)
+      for (const { type, ...found } of this.#routes.find(calls))
+        if (this.#isNew(found.place, IN_SOURCE[type])) this.#log.warn(found, IN_SOURCE[type]);
     const trace = this.files.find(calls);
     if (trace === null) return;
     const place = placeOfCall(trace, null);
     const reason = "the write of this request has not called pool.files.put(db, commit, place, content)";
     if (this.#isNew(place, FILE_UNNAMED)) this.#log.warn({ place, reason, ...fieldsOf(request) }, FILE_UNNAMED);
-  }
-
-  #readRoute({ route, request }: PoolCalls): void {
-    this.#responses += 1;
-    if (route === null || this.#routes.has(route)) return;
-    this.#routes.add(route);
-    const missed = unawaitedHelper(route);
-    if (missed !== null && this.#isNew(missed.place, HELPER_UNAWAITED))
-      this.#log.warn({ ...missed, request }, HELPER_UNAWAITED);
-    const files = applicationFiles()
-      .filter((file) => !searchedFiles.has(file))
-      .slice(0, FILES_AT_ONCE);
-    for (const file of files) searchedFiles.add(file);
-    for (const inHook of files.flatMap(unawaitedInHooks))
-      if (this.#isNew(inHook.place, HELPER_UNAWAITED)) this.#log.warn({ ...inHook }, HELPER_UNAWAITED);
   }
 
   /** A wrong call fails each time, so no `catch` or `Promise.allSettled` is meant for it. */
@@ -334,7 +316,7 @@ export class SlipLog {
     if (calls.route === null || !this.#isNew(calls.route, VALUE_MISSED)) return;
     const missed = missedInHelper(calls.route);
     if (missed === null) return;
-    this.#routes.add(calls.route);
+    this.#routes.skip(calls.route);
     this.#log.warn({ ...missed, request: calls.request }, VALUE_MISSED);
   }
 
