@@ -2,6 +2,7 @@
 import { poolDecisions } from "../../../shared/formats/revisions/decisions.ts";
 import { exportEntry } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { findServing } from "../cluster/cluster-client.ts";
+import { discardedWrites } from "../cluster/discarded-writes.ts";
 import type { CommandOperation } from "../cluster/operation.ts";
 import {
   decideOnPool,
@@ -31,6 +32,7 @@ export const poolExport: CommandOperation<WaitOption> = {
   plan: async (order) => {
     const { pool, snapshot } = onKnownPool(order);
     const serving = findServing(snapshot, pool);
+    const [loss = null] = discardedWrites(snapshot, [pool]);
     return {
       question: `Export pool ${pool}?`,
       effects: [
@@ -38,7 +40,7 @@ export const poolExport: CommandOperation<WaitOption> = {
           ? `No host serves pool ${pool}, and none would until it is attached.`
           : `${serving.host.id} serves pool ${pool}. It would make a last checkpoint and stop, and no other host would take over.`,
         "All requests, including waiting ones, would be rejected at once: 503 HS_POOL_EXPORTED, with your name and reason.",
-        "No acknowledged write is lost: its folder in the vault stays as it is.",
+        loss === null ? "No acknowledged write is lost: its folder in the vault stays as it is." : `${loss}.`,
       ],
       button: `Export ${pool}`,
       isDone: exportEntry(poolDecisions(snapshot.decisions), pool) !== null,

@@ -43,11 +43,14 @@ const MOVES = [
   "pool rebalance",
 ];
 
-test.each(MOVES)("%s --dry-run names the loss, and does not promise the opposite", async (line) => {
-  const { out, err } = await run(`${line} --dry-run`);
-  expect(out + err).toMatch(WARNING);
-  expect(out + err).not.toMatch(/No (?:acknowledged )?write is lost/);
-});
+test.each([...MOVES, "pool export main"])(
+  "%s --dry-run names the loss, and does not promise the opposite",
+  async (line) => {
+    const { out, err } = await run(`${line} --dry-run`);
+    expect(out + err).toMatch(WARNING);
+    expect(out + err).not.toMatch(/No (?:acknowledged )?write is lost/);
+  },
+);
 
 test.each(MOVES)("%s names the loss, and goes on", async (line) => {
   expect(await run(line)).toMatchObject({ code: 0, err: expect.stringMatching(WARNING) });
