@@ -1,6 +1,7 @@
 /** Says in one sentence which mistake of an application a host has logged, and where it is. Pure. */
 import {
   CHANGE_DROPPED,
+  FILE_LOCAL,
   FILE_UNNAMED,
   ARGUMENT_IGNORED,
   HELPER_UNAWAITED,
@@ -141,6 +142,7 @@ export const MISTAKES: Readonly<Record<string, Sentence>> = {
   [JOB_UNAWAITED]: (fields) => mistake("a job did not await pool.read", fields),
   [WRITE_KEYLESS]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover may repeat the write`, fields),
   [JOB_DROPPED]: (fields) => mistake("a job was not added", fields),
+  [FILE_LOCAL]: (fields) => mistake(`${prefixOf(fields["request"])}a takeover loses the file that is saved`, fields),
   [FILE_UNNAMED]: (fields) => mistake(`${requestOf(fields)}: Hotspare will remove the file that was stored`, fields),
   [LISTENER_FAILED]: (fields) =>
     mistake(

@@ -42,6 +42,7 @@ export const WRITE_REFUSED = "a write of the application was refused";
 export const REFUSAL_COMMITS = "a write of the application changes rows although it refuses the client";
 export const CHANGE_DROPPED = "a statement of the application has not run";
 export const FILE_UNNAMED = "a stored file of the application will be removed";
+export const FILE_LOCAL = "the application saves a file that the next primary will not have";
 export const ROWID_STALE = "last_insert_rowid() was used before this function had inserted a row";
 export const WRITE_NESTED = "pool.write was called inside another write, and is a commit of its own";
 export const ARGUMENT_IGNORED = "pool.write ignores an argument after its function";
@@ -76,7 +77,7 @@ const MAX_RESULTS = 2000;
 /** Of a statement, in the log. */
 const MAX_LETTERS = 200;
 
-const IN_SOURCE = { unawaited: HELPER_UNAWAITED } as const;
+const IN_SOURCE = { unawaited: HELPER_UNAWAITED, "local file": FILE_LOCAL } as const;
 
 const SILENT_CAUSES: Readonly<Record<Holder, string>> = {
   hook: "its handler has not begun. A hook or parser without `async` must call done()",

@@ -1,5 +1,6 @@
 /** Searches the source of each route once, after its first success, and the hooks of the application along with it. */
 import { applicationFiles } from "../../../../shared/runtime/application-files.ts";
+import { localFileIn } from "./local-file.ts";
 import type { MissedValue } from "./missed-value.ts";
 import { unawaitedHelper, unawaitedInHooks } from "./unawaited-helper.ts";
 
@@ -11,7 +12,7 @@ const FILES_AT_ONCE = 100;
 const MAX_RESPONSES = 2000;
 
 export interface RouteFinding extends MissedValue {
-  readonly type: "unawaited";
+  readonly type: "unawaited" | "local file";
   /** Absent for a hook, which belongs to no single request. */
   readonly request?: string | null;
 }
@@ -41,10 +42,11 @@ export class RouteSearch {
       .filter((file) => !searchedFiles.has(file))
       .slice(0, FILES_AT_ONCE);
     for (const file of files) searchedFiles.add(file);
-    const missed = unawaitedHelper(route);
-    return [...(missed === null ? [] : [{ ...missed, request }]), ...files.flatMap(unawaitedInHooks)].map((found) => ({
-      type: "unawaited",
-      ...found,
-    }));
+    const [missed, saved] = [unawaitedHelper(route), localFileIn(route)];
+    return [
+      ...(missed === null ? [] : [{ type: "unawaited", ...missed, request } as const]),
+      ...(saved === null ? [] : [{ type: "local file", ...saved, request } as const]),
+      ...files.flatMap(unawaitedInHooks).map((inHook) => ({ type: "unawaited", ...inHook }) as const),
+    ];
   }
 }

@@ -1,5 +1,7 @@
 /** Routes of the careless application whose writes commit something other than their response says. */
 import { randomUUID } from "node:crypto";
+import { writeFile } from "node:fs/promises";
+import { devNull } from "node:os";
 import type { FastifyRequest } from "fastify";
 import type { App, Db } from "../../../../host/api/public.ts";
 
@@ -23,6 +25,10 @@ export const carelessResults: App = async (app, { pool }) => {
     return rows.map(String);
   });
   app.post("/sent-set", () => ({ tags: new Set(["a"]) }));
+  app.post("/saved-upload", async (request) => {
+    await writeFile(devNull, "a picture");
+    return (await pool.write(request, (db) => db.prepare(INSERT).run("saved picture").changes)).value;
+  });
   app.post("/random-id", async (request) => {
     const id = randomUUID();
     await pool.write(request, (db) => db.prepare(INSERT).run(id));

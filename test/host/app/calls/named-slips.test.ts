@@ -50,6 +50,7 @@ it.each([
   ["/written-inner-set", "JSON shows a Set as {}", "pool.write"],
   ["/written-error", "Write `throw`", "pool.write"],
   ["/random-id", "`id` is random, and a takeover may run the handler again", "pool.write"],
+  ["/saved-upload", "store the file with pool.files", "writeFile"],
   ["/read-in-write", "Read from the `db` of that write", "pool.read"],
   ["/filtered-result", "Return its `value`", "/filtered-result"],
   ["/sent-set", "JSON shows a Set as {}", "/sent-set"],
