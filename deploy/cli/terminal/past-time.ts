@@ -9,7 +9,9 @@ export interface Now {
 
 export type PastTime = { readonly atMs: number } | { readonly problem: string };
 
-const AGO = /^(\d{1,6}|an?|one) ?(s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?) ago$/;
+/** Without "ago" as for `hotspare events --since`. */
+const AGO =
+  /^(?=\d|.* ago$)(\d{1,6}|an?|one) ?(s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)(?: ago)?$/;
 const UNITS = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
 const TIME =
   /^(?:(\d{4}-\d\d-\d\d|today|yesterday)(?: at |t| ))?(\d{1,2}:\d\d)(:\d\d)?([.,]\d{1,9})?(?: ?(z|utc|[+-]\d\d:?\d\d))?$/;
