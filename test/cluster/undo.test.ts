@@ -20,10 +20,12 @@ async function shop(): Promise<Nodes> {
   return nodes;
 }
 
-async function post(nodes: Nodes, path: string, body: object): Promise<void> {
+/** Returns the LSN of the commit. */
+async function post(nodes: Nodes, path: string, body: object): Promise<number> {
   const headers = { "content-type": "application/json" };
   const answer = await fetch(`${nodes.url()}${path}`, { method: "POST", headers, body: JSON.stringify(body) });
   expect([answer.status, await answer.text()]).toEqual([200, expect.anything()]);
+  return Number(answer.headers.get("hotspare-lsn"));
 }
 
 const state = async (nodes: Nodes): Promise<unknown> => await (await fetch(`${nodes.url()}/orders?word=ann`)).json();
@@ -131,6 +133,29 @@ test("a new order takes the number of a deleted one while the command works: no 
   const { code, err } = await hotspare(["undo", "--at", before, "--config", nodes.config], { ask, clock: systemClock });
   expect([code, err]).toEqual([64, expect.stringContaining("newer rows have taken their numbers meanwhile")]);
   expect(await state(nodes)).toMatchObject({ orders: [{ customer: "dora" }], lines: { n: 0 } });
+});
+
+test("the LSN of the mistake itself leads to the one before, and a customer who has returned gets her old lines", async () => {
+  const nodes = await shop();
+  await post(nodes, "/orders", { customer: "ann", lines: 2 });
+  await post(nodes, "/orders", { customer: "bob", lines: 1 });
+  const mistake = await post(nodes, "/mistakes", {
+    sql: "delete from line where id < 3; delete from orders where id = 1",
+  });
+  await post(nodes, "/orders", { customer: "ann", lines: 1 });
+  expect(await nodes.command("undo", "--lsn", `${mistake}`, "--yes")).toContain(`use --lsn ${mistake - 1}`);
+  const undo = ["undo", "--lsn", `${mistake - 1}`, "--yes"];
+  await expect(nodes.command(...undo)).rejects.toThrow("--merge orders");
+  const sql = "select customer, count(*) as n from line join orders on orders.id = line.orders group by 1";
+  for (let run = 0; run < 2; run += 1) {
+    await nodes.command(...undo, "--merge", "orders");
+    expect(JSON.parse(await nodes.command("sql", "--json", sql))).toEqual({
+      rows: [
+        { customer: "ann", n: 3 },
+        { customer: "bob", n: 1 },
+      ],
+    });
+  }
 });
 
 test("a trigger that adds up the parts of a bill is named first, and doubles no total", async () => {

@@ -6,6 +6,7 @@ import type { DatabaseSync } from "node:sqlite";
 import { Option, type Command } from "commander";
 import type { Config } from "../../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../../shared/errors.ts";
+import type { Lsn } from "../../../../shared/position.ts";
 import { currentConfigIfKnown } from "../../cluster/current-config.ts";
 import { choosePool } from "../../cluster/choose-pool.ts";
 import { readNames } from "../../cluster/operation.ts";
@@ -62,6 +63,8 @@ export interface UndoChoices extends JsonOption, YesOption {
   readonly sameRows?: string;
   readonly triggers?: "run" | "skip";
   readonly dryRun?: true;
+  /** The commit that the person has named. */
+  readonly lsn?: Lsn;
 }
 
 /** Both states, after rows have got the keys under which they are back already. */
@@ -237,6 +240,7 @@ export async function undo(present: Present, options: UndoChoices, context: Comm
     ...droppedColumnTexts(db, wanted),
     ...missingParentTexts(db, lost, wanted),
     ...uncertainTexts(lost),
+    ...(lost.length === 0 ? earlierCommit(options.lsn) : []),
   ];
   if (!json) context.print([textOf(lost, leftAlone), ...remarks].join("\n"));
   requireAnswers(questions);
@@ -303,6 +307,12 @@ const reusedText = ({ table, rows, example }: ReusedKeys): string =>
   );
 
 const LATER = "If rows were added after that time and deleted, too, run the same command with a later time.";
+
+/** `hotspare events` shows the LSN of the mistake itself. */
+const earlierCommit = (named = 0): readonly string[] =>
+  named > 1
+    ? [`--lsn ${named} is the state after that commit. If that commit was the mistake, use --lsn ${named - 1}.`]
+    : [];
 
 const whyAway = (rules: readonly string[]): string =>
   rules.length === 0
