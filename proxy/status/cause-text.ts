@@ -10,6 +10,7 @@ const WORDS: Readonly<Record<string, string>> = {
   starting: "is starting",
   "awaits-vault": "waits for its vault",
   stopping: "is stopping",
+  storage: "cannot write to the vault, while another host can",
   clock: "has a wrong clock",
   certificate: "has a certificate that has expired or is rejected",
   rejected: "rejects messages of proxies",

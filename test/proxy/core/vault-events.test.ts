@@ -24,6 +24,13 @@ test("a proxy reports when a host cannot write to the vault, and when it can aga
   expect(told(heard(heard(world, failed), wrote))).toEqual([false, true]);
 });
 
+test("a proxy says in words that a pool waits because of its host's vault", () => {
+  const event = { type: "pool", pool: "main", state: "waiting", cause: "storage" } as Parameters<typeof eventText>[0];
+  expect(eventText(event).text).toBe(
+    "main is not served: its last host cannot write to the vault, while another host can",
+  );
+});
+
 test("a proxy reports no problem of the vault when a host restarts and has not written yet", () => {
   const world = heard(new World().atWork(), wrote);
   world.effects = [];
