@@ -280,7 +280,7 @@ export class ProgramRunner implements PrimaryTask {
     const closed = new ClosedDatabases({
       folder,
       isOpen: (name) => usesDeleted(program.pid, folder.path, name, name),
-      onFrequent: (name) => health.noticed(frequentCopy(join(folder.path, name)), "a copy changes often"),
+      onFrequent: (name) => health.remarked(frequentCopy(join(folder.path, name)), "a copy changes often"),
       clock,
     });
     // At once: a request that is sent again must find the next program.

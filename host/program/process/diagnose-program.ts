@@ -18,7 +18,7 @@ export interface DiagnoseOptions {
   };
   /** Requests that the program has not answered, the oldest first. */
   readonly requests: ReadonlySet<unknown>;
-  readonly health: Pick<ProgramHealth, "found" | "noticed" | "answers">;
+  readonly health: Pick<ProgramHealth, "found" | "remarked" | "answers">;
   readonly clock: Clock;
 }
 
@@ -63,14 +63,14 @@ async function findDatabases({ program, folder, health, clock }: DiagnoseOptions
   }
 }
 
-/** Only a notice, because each machine may have what a link leads to. */
+/** Only a remark, because each machine may have what a link leads to. */
 async function findLinks({ folder, health, clock }: DiagnoseOptions, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     await sleep(clock, LOOK_MS, signal).catch(() => undefined);
     const [found] = signal.aborted ? [] : outerLinks(folder.path, folder.files);
     if (found === undefined) continue;
     const text = `${found[0]} is a link to ${found[1]}. Other hosts get only the link, so a takeover leaves behind what the program writes there. If it does, move that into the folder, or mount it there`;
-    return health.noticed(text, "the pool has only a link");
+    return health.remarked(text, "the pool has only a link");
   }
 }
 
@@ -81,7 +81,7 @@ async function findMisnamed({ folder, health, clock }: DiagnoseOptions, signal: 
     const found = signal.aborted ? null : misnamedIn(folder.path);
     if (found === null) continue;
     const text = `the name of ${found} is not UTF-8, so the pool does not have it, and the next start of the program will miss it. Rename all such files now, for example with convmv -f latin1 -t utf8 -r --notest`;
-    return health.noticed(text, "the pool cannot take a file");
+    return health.remarked(text, "the pool cannot take a file");
   }
 }
 

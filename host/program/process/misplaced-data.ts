@@ -19,7 +19,7 @@ export interface MisplacedOptions {
   readonly folder: { readonly path: string; readonly hasDatabase: boolean };
   /** A folder of this host. The time of a file there shows the clock of the file system. */
   readonly ownFolder: string;
-  readonly health: Pick<ProgramHealth, "found" | "noticed">;
+  readonly health: Pick<ProgramHealth, "found" | "remarked">;
 }
 
 const PROBLEM_MS = 60_000;
@@ -132,8 +132,8 @@ export class MisplacedData {
       }
     if (this.#named.size === known) return;
     if (this.#named.size === MAX_NAMED) this.#fileLooks = Number.POSITIVE_INFINITY;
-    // The status keeps only the newest notice.
-    health.noticed(
+    // The status keeps only the newest remark of a topic.
+    health.remarked(
       `the program has written ${[...this.#named.values()].toReversed().join(" and ")}, which other hosts do not have: let it keep such files below $DATA, unless they are worth nothing`,
       "the program writes outside of its data folder",
     );

@@ -44,6 +44,11 @@ const RULER = /^[-=*_]{3,}$/;
 const LARGE_BYTES = 16 * 1024 * 1024;
 const STEP_BYTES = 8 * 1024 * 1024;
 
+interface Shown {
+  readonly text: string;
+  readonly untilMs: number;
+}
+
 export class ProgramHealth {
   readonly #options: ProgramHealthOptions;
   readonly #backoff: RestartBackoff;
@@ -75,7 +80,9 @@ export class ProgramHealth {
   /** The requests under way at a program whose own code has answered nobody yet; `null`: it has. */
   #unanswered: ReadonlySet<unknown> | null = null;
   #stored: ProgramReport["stored"];
-  #notice: { readonly text: string; readonly untilMs: number } | null = null;
+  #notice: Shown | null = null;
+  /** The newest one of each topic. */
+  readonly #remarks = new Map<string, Shown>();
   /** What people should know as soon as the pool has put its data back. */
   #promised: string | null = null;
   #found: { readonly problem: string; readonly untilMs: number } | null = null;
@@ -120,8 +127,13 @@ export class ProgramHealth {
   }
 
   get report(): ProgramReport {
-    const { notice } = this;
-    return notice === null ? this.#stateReport : { ...this.#stateReport, notice: notice.text };
+    const nowMs = this.#options.clock.monotonicMs();
+    // The way back to earlier data comes first, because the end may be cut off.
+    const texts = [this.#notice, ...this.#remarks.values()].flatMap((one) =>
+      one && one.untilMs > nowMs ? [one.text] : [],
+    );
+    if (texts.length === 0) return this.#stateReport;
+    return { ...this.#stateReport, notice: texts.join(". Also ").slice(0, MAX_LETTERS) };
   }
 
   /** What people should still read; `null`: nothing. */
@@ -274,12 +286,21 @@ export class ProgramHealth {
     if (problem !== null) this.found(problem, LINE_MS);
   };
 
-  /** Reports something about the data, such as what somebody has done to it past the pool, until people have had time to read it. */
+  /** Reports what somebody has done to the data past the pool, until people have had time to read it. */
   noticed(text: string, what = "the data of the program was changed from outside"): void {
     this.#options.log.warn({ reason: text }, what);
-    // It stays for a day, and people must not take it for news of their last change.
-    const dated = `at ${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z: ${text}`;
-    this.recall({ text: dated.slice(0, MAX_LETTERS), forMs: NOTICE_MS });
+    this.recall({ text: this.#dated(text), forMs: NOTICE_MS });
+  }
+
+  /** Reports a habit of the program for as long, beside the notice. The pool does not keep it: each host finds it again. */
+  remarked(text: string, topic: string): void {
+    this.#options.log.warn({ reason: text }, topic);
+    this.#remarks.set(topic, { text: this.#dated(text), untilMs: this.#options.clock.monotonicMs() + NOTICE_MS });
+  }
+
+  /** The text stays for a day, and people must not take it for news of their last change. */
+  #dated(text: string): string {
+    return `at ${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z: ${text}`.slice(0, MAX_LETTERS);
   }
 
   /** Adds a sentence to the notice on the same event, because people see only the last notice. */

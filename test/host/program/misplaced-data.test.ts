@@ -45,7 +45,7 @@ async function start(before: string, onRequest: string): Promise<(hasDatabase?: 
       program: { pid: child.pid ?? 0 },
       folder,
       ownFolder,
-      health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
+      health: { found: () => undefined, remarked: (text) => void noticed.push(text) },
     });
     const beganMs = misplaced.begins(LINE);
     child.stdin.write("request\n");
@@ -122,7 +122,7 @@ async function besideIdleServer(): Promise<MisplacedData> {
     program: { pid: server?.pid ?? 0 },
     folder: { path: data, hasDatabase: true },
     ownFolder: join(root, "cluster/data/host-a"),
-    health: { found: () => undefined, noticed: (text) => void noticed.push(text) },
+    health: { found: () => undefined, remarked: (text) => void noticed.push(text) },
   });
 }
 

@@ -2,7 +2,7 @@
 import { Check } from "typebox/value";
 import { beforeEach, expect, test } from "vitest";
 import { ProgramFailures } from "../../../host/program/process/program-failures.ts";
-import { ProgramHealth } from "../../../host/program/process/program-health.ts";
+import { NOTICE_MS, ProgramHealth } from "../../../host/program/process/program-health.ts";
 import { WORKER_BACKOFF } from "../../../shared/runtime/supervised-process.ts";
 import { Text } from "../../../shared/wire/message-fields.ts";
 import { ProgramReport, programRemarks } from "../../../shared/wire/program-report.ts";
@@ -362,4 +362,20 @@ test("the log doubts an error that came long before the response", async () => {
     answer("GET /slow", 500, sentMs);
   });
   expect(told).toEqual([expect.stringContaining("perhaps from another request")]);
+});
+
+test("a remark about uploads hides neither the way back to replaced data nor another remark", async () => {
+  health.noticed("restore --lsn 6 writes the former state");
+  health.remarked("it has written uploads/a", "outside");
+  health.remarked("pictures is a link", "link");
+  health.remarked("it has written uploads/b", "outside");
+  expect(health.report.notice).toMatch(/^at \S+ restore --lsn 6 [^/]*uploads\/b\. Also at \S+ pictures is a link$/);
+  expect(health.notice?.text).not.toContain("uploads");
+  health.remarked("x".repeat(2000), "outside");
+  expect([Check(ProgramReport, health.report), health.report.notice]).toEqual([
+    true,
+    expect.stringContaining("--lsn 6"),
+  ]);
+  await clock.pass(NOTICE_MS);
+  expect(health.report.notice).toBeUndefined();
 });

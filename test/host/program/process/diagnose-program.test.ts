@@ -30,7 +30,7 @@ test("a program that hangs is named with the cure, and one that works on a long 
   const program = { pid: server.pid ?? 0, port: Number(String(port)) };
   const folder = { path: mkdtempSync(join(tmpdir(), "hs-diagnose-")), hasDatabase: true, files: new Map() };
   onTestFinished(() => rmSync(folder.path, { recursive: true }));
-  const health = { found: (problem: string) => void found.push(problem), noticed: () => undefined, answers: 0 };
+  const health = { found: (problem: string) => void found.push(problem), remarked: () => undefined, answers: 0 };
   const ended = diagnoseProgram(
     { pool: "notes", program, folder, requests: new Set(["long"]), health, clock },
     over.signal,
@@ -52,7 +52,7 @@ test("a program hangs if its runtime takes many requests, and its code answers n
   const program = { pid: 0, port: (server.address() as AddressInfo).port };
   const folder = { path: import.meta.dirname, hasDatabase: false, files: new Map() };
   const found = new AbortController();
-  const health = { found: (problem: string) => found.abort(problem), noticed: () => undefined, answers: 0 };
+  const health = { found: (problem: string) => found.abort(problem), remarked: () => undefined, answers: 0 };
   const requests = new Set([1, 2, 3]);
   await diagnoseProgram({ pool: "notes", program, folder, requests, health, clock: quickClock }, found.signal);
   expect(found.signal.reason).toMatch(/^the program hangs/);
@@ -73,7 +73,7 @@ test.runIf(process.platform === "linux").each([
   child = server;
   const program = { pid: server.pid ?? 0, port: Number(String(await once(server.stdout, "data"))) };
   const found = new AbortController();
-  const health = { found: (problem: string) => found.abort(problem), noticed: () => undefined, answers: 0 };
+  const health = { found: (problem: string) => found.abort(problem), remarked: () => undefined, answers: 0 };
   const options = { pool: "notes", program, folder, requests: new Set(requests), health, clock: quickClock };
   await diagnoseProgram(options, found.signal);
   expect(found.signal.reason).toMatch(new RegExp(`^the program keeps a transaction open in .*app.db, ${words}`));
