@@ -1,4 +1,6 @@
 /** Says in words why a host does not answer. A cause that is not known here is already a sentence of a proxy. */
+import { NEVER_SERVED } from "../core/failover/primary-opinion.ts";
+
 const WORDS: Readonly<Record<string, string>> = {
   refused: "refuses connections, so its process has ended",
   reset: "breaks connections",
@@ -18,6 +20,7 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 export function causeText(cause: string, host = "it"): string {
+  if (cause === NEVER_SERVED) return "the proxy has not yet seen any host serve it";
   if (cause.startsWith("not serving: ")) return `${host} has stopped serving it`;
   return Object.hasOwn(WORDS, cause) ? `${host} ${WORDS[cause]}` : cause;
 }

@@ -5,7 +5,7 @@ import type { NodeId, PoolId } from "../../shared/ids.ts";
 import { isOpening, vaultWaitOf } from "../../shared/wire/eligibility.ts";
 import { quorumOf } from "../core/failover/decide-takeover.ts";
 import { poolReportOf, worksElsewhere, type PoolView } from "../core/failover/pool-view.ts";
-import { judgePrimary } from "../core/failover/primary-opinion.ts";
+import { judgePrimary, NEVER_SERVED } from "../core/failover/primary-opinion.ts";
 import { poolInputs } from "../core/failover/takeover-permission.ts";
 import type { HostHealth } from "../core/health/host-health.ts";
 import { peerOpinionsOf, type ProxyState, type Rules } from "../core/step.ts";
@@ -42,7 +42,8 @@ export function poolTrouble(
   if (view.state === "waiting" && (opinion === "waiting" || isKept))
     return awaitedHost(view, state, nowMs, rules, { successors, kept });
   if (incident === null || (view.state === "serving" && !isAccused)) return null;
-  const cause = hasRestarted(view, state) ? "its host has restarted" : causeText(incident.cause, "its host");
+  const isRestarted = incident.cause !== NEVER_SERVED && hasRestarted(view, state);
+  const cause = isRestarted ? "its host has restarted" : causeText(incident.cause, "its host");
   if (kept !== null && view.state === "serving") return { text: `${cause}. ${kept}`, awaits: null };
   const standbyVotes = view.standbyVotes.filter(({ receivedMs }) => nowMs - receivedMs < rules.settings.voteFreshMs);
   if (view.state === "waiting" && fence !== null && worksElsewhere({ incident, standbyVotes }))

@@ -16,6 +16,9 @@ import { isDownFor } from "./pool-hang.ts";
 import { poolReportOf, type PoolView } from "./pool-view.ts";
 import type { FailoverSettings } from "../health/timing.ts";
 
+/** The owner may be a host of another cluster with the same id, from which the pool was attached. So this cause blames no host. */
+export const NEVER_SERVED = "not serving: so far";
+
 export type Hosts = ReadonlyMap<NodeId, HostHealth>;
 
 export type PrimaryOpinion =
@@ -163,9 +166,9 @@ function judgeIdle(view: PoolView, owner: HostHealth, hosts: Hosts, at: At): Pri
       return judgeCertificate(owner, hosts, settings) ?? { type: "wait", untilMs: Number.POSITIVE_INFINITY };
     return lostWhenOverdue(sinceMs, nowMs, settings, { cause: "does not serve", isHard: false });
   }
-  const cause = `not serving: ${entry.role}`;
-  if (owner.report?.body.bootId === view.fence?.bootId)
-    return judgeReleased(view, entry, hosts, { ...at, cause, sinceMs });
+  const hasWrittenFence = owner.report?.body.bootId === view.fence?.bootId;
+  const cause = hasWrittenFence || view.claim !== null ? `not serving: ${entry.role}` : NEVER_SERVED;
+  if (hasWrittenFence) return judgeReleased(view, entry, hosts, { ...at, cause, sinceMs });
   // No host has served since this proxy started, so all of them may be starting.
   const waitsForOrder = entry.role === "standby" && entry.takingOver;
   if (view.claim === null && !waitsForOrder) return lostWhenOverdue(sinceMs, nowMs, settings, { cause, isHard: true });

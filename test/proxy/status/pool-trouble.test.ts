@@ -4,7 +4,7 @@ import { findings } from "../../../proxy/status/findings/findings.ts";
 import { applyDecision, NO_DECISIONS } from "../../../shared/formats/revisions/decisions.ts";
 import type { HostReport } from "../../../shared/wire/reports.ts";
 import { statusOf } from "../admin/status-of.ts";
-import { A, B, C, fence, report, World } from "../core/world.ts";
+import { A, B, C, fence, report, SETTINGS, World } from "../core/world.ts";
 
 /** After a stop of all nodes: this proxy has never seen the host that served last. */
 const allRestarted = (): World => {
@@ -25,6 +25,15 @@ test("the status names the last primary, and when another host may follow, after
   expect(statusOf(world).pools[0]?.trouble).toMatch(/in 3 s$/);
   world.after(10_000);
   expect(statusOf(world).pools[0]).toMatchObject({ awaits: null });
+});
+
+test("the cause of an attached pool's first takeover blames no host that only has the id of its former owner", () => {
+  const world = allRestarted().heard(A, report(A, { fence: fence(A, 7) }, { bootId: "8".repeat(32) }));
+  for (let ms = 0; ms <= SETTINGS.takeoverMs; ms += 250) {
+    world.after(250).heard(A, report(A, { fence: fence(A, 7) }, { bootId: "8".repeat(32) }));
+    for (const host of [B, C]) world.heard(host, report(host, { fence: fence(A, 7) }));
+  }
+  expect(statusOf(world).pools[0]?.trouble).toMatch(/^the proxy has not yet seen any host serve it/);
 });
 
 test("no cure starts a last primary that runs, and has not opened the pool yet", () => {
