@@ -657,7 +657,7 @@ describe("hotspare import --schema", () => {
     makeFile(source, "pragma journal_mode = wal; create table customer (id integer primary key, name text)");
     const { code, err } = await pool.run("import", source, "--schema");
     expect([code, err]).toEqual([0, expect.stringContaining("was source.db-wal left behind?")]);
-    expect(err).toContain("The original is complete, and so is a copy by .backup");
+    expect(err).toContain("Nothing is missing if it is the server's own file, or a copy by .backup");
   });
 
   it("says of each table what must change, and prints a schema that the store accepts", async () => {

@@ -65,7 +65,7 @@ export class SourceFile {
     // The state of a host is always in WAL mode, and a rescue reads it where it lies.
     const mayBeCopy = isLogged && !this.#isState;
     this.caution = mayBeCopy
-      ? `The file is in WAL mode. The original is complete, and so is a copy by .backup. If another copy lacks its newest rows, ${this.#leftBehind()}`
+      ? `The file is in WAL mode. Nothing is missing if it is the server's own file, or a copy by .backup. If it is another copy and lacks its newest rows, ${this.#leftBehind()}`
       : null;
   }
 
