@@ -51,8 +51,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
     const advice = late !== null && order.options.to === undefined ? lateAdvice(pool, successor) : null;
     const shortage = entry?.shortage && `On ${successor} ${entry.shortage}`;
     const [loss = null] = discardedWrites(order.snapshot, [pool]);
-    const doubts = [loss, late, advice, cut, risk, shortage, workerDoubt(order, pool, successor)].flatMap((text) =>
-      text ? `${text}. ` : [],
+    const doubts = [loss, late, advice, cut, risk, shortage, ...doubtsOf(order, { pool, from, successor })].flatMap(
+      (text) => (text ? `${text}. ` : []),
     );
     requireTried(order.snapshot, { pool, to: order.options.to ?? null }, successor);
     const pauseMs = (answer.pauseMs < entriesMs ? entriesMs : 0) + answer.pauseMs + start;
@@ -98,8 +98,8 @@ export const switchover: CommandOperation<SwitchoverOptions> = {
   run: async (order) => {
     const { pool, from, answer } = await handOver(order, { dryRun: false });
     const { successor, fence, pauseMs } = answer;
-    const doubt = workerDoubt(order, pool, successor);
-    if (doubt !== null && !order.options.json) order.context.warn(`warning: ${doubt}`);
+    if (!order.options.json)
+      for (const doubt of doubtsOf(order, { pool, from, successor })) order.context.warn(`warning: ${doubt}`);
     const refused = refusedWrites(order.snapshot, pool);
     const writes = refused === null ? `writes waited for ${Math.round(pauseMs)} ms` : mayStillRefuseText(refused);
     return {
@@ -114,6 +114,25 @@ export const switchoverCommand = operationCommand(switchover);
 /** Returns why other hosts come before this one, although it can take over; `null`: its program has not failed there. */
 const failureAt = (order: Order, pool: PoolId, id: string): string | null =>
   failureText(poolEntryAt(order.snapshot, id, pool), "there");
+
+interface Move {
+  readonly pool: PoolId;
+  readonly from: string;
+  readonly successor: string;
+}
+
+const doubtsOf = (order: Order<SwitchoverOptions>, move: Move): readonly string[] =>
+  [workerDoubt(order, move.pool, move.successor), codeDoubt(order, move)].filter((text) => text !== null);
+
+/** Somebody who has deployed to only one standby expects that the switchover goes there. */
+function codeDoubt({ snapshot, options }: Order<SwitchoverOptions>, { pool, from, successor }: Move): string | null {
+  const codeAt = (id: string): string | undefined => poolEntryAt(snapshot, id, pool)?.code;
+  const code = codeAt(from);
+  if (options.to !== undefined || code === undefined || codeAt(successor) !== code) return null;
+  const other = snapshot.hosts.find(({ host }) => (codeAt(host.id) ?? code) !== code)?.host.id;
+  if (other === undefined) return null;
+  return `${successor} runs the same code as ${from}, and ${other} runs other code. If that is the version that should serve, run hotspare switchover --pool ${pool} --to ${other}`;
+}
 
 /** Such a host serves requests, so the move goes on, but its jobs may stop. */
 function workerDoubt(order: Order, pool: PoolId, id: string): string | null {

@@ -31,6 +31,18 @@ test("switchover --dry-run says how long writes would wait", async () => {
   expect(nodes.toldOf("handover")).toMatchObject([{ body: { to: null, dryRun: true } }]);
 });
 
+test("switchover says that it has passed over the only standby with other code", async () => {
+  const run = (host: string, code: string): void => nodes.report(host, { ...nodes.reports.get(host)?.pools[0], code });
+  for (const host of ["host-a", "host-b", "host-c"]) run(host, "old");
+  expect((await switchover("--dry-run")).out).not.toContain("other code");
+  run("host-c", "new");
+  expect((await switchover("--dry-run")).out).toContain("--to host-c");
+  expect((await switchover()).err).toContain("host-b runs the same code as host-a, and host-c runs other code");
+  expect((await switchover("--to", "host-b")).err).not.toContain("other code");
+  run("host-b", "new");
+  expect((await switchover()).err).not.toContain("other code");
+});
+
 test("switchover --dry-run counts the schema entries of the next host, of which an older primary knows nothing", async () => {
   const standby = nodes.reports.get("host-b")?.pools[0];
   nodes.report("host-b", { ...standby, entriesMs: 30_000 });
