@@ -32,6 +32,10 @@ const NUMBER_TEXTS = {
   joined: () => "`||` makes '5.0' of 5",
 };
 
+/** The same for all bytes: a short hash may happen to be UTF-8, and decoding destroys the others. */
+const BYTES_CURE =
+  'For a hash, a token or a picture use a blob column, or buffer.toString("hex"). Only bytes that are a text survive buffer.toString()';
+
 export class TextColumns {
   readonly #targets = new Map<string, readonly Target[]>();
 
@@ -48,7 +52,7 @@ export class TextColumns {
           : (named?.[place] ?? named?.[place.slice(1)]);
       if (Number.isInteger(value)) return `${NUMBER_TEXTS[use](column)}. Pass String(value)`;
       if (use === "stored" && ArrayBuffer.isView(value))
-        return `the text column ${column} stores bytes as a blob. Pass String(buffer)`;
+        return `the text column ${column} stores bytes as a blob. ${BYTES_CURE}`;
     }
     return null;
   }

@@ -60,3 +60,15 @@ test.each<readonly [string, Values, boolean]>([
   const rows = db.prepare(sql).all(...values);
   expect([new TextColumns().find(sql, values, db) !== null, rows.length === 0]).toEqual([isMissed, isMissed]);
 });
+
+test("the cure for bytes in a text column keeps a hash whole", () => {
+  const database = new DatabaseSync(":memory:");
+  onTestFinished(() => database.close());
+  database.exec("create table t (pw text)");
+  const hint = new TextColumns().find(
+    "insert into t (pw) values (?)",
+    [Buffer.of(0x05, 0xff)],
+    database as unknown as Db,
+  );
+  expect(hint).toMatch(/For a hash.* a blob column, or buffer.toString\("hex"\)/);
+});
