@@ -105,7 +105,8 @@ export class CheckedDbs {
   readonly #drops = new Map<string, boolean>();
   readonly #isOfUser: boolean;
   #objectTexts = 0;
-  #noTexts = 0;
+  /** By reason, so that a frequent slip hides no other column. */
+  readonly #noTexts = new Map<string, number>();
   #unreadQueries = 0;
   #doubtfulIds = 0;
   #refusedChanges = 0;
@@ -336,8 +337,10 @@ export class CheckedDbs {
   }
 
   #lookForNoText(reason: string | null, callee: (...args: never[]) => unknown): void {
-    if (reason === null || this.#noTexts >= MAX_TRACES) return;
-    this.#noTexts += 1;
+    if (reason === null) return;
+    const count = this.#noTexts.get(reason) ?? 0;
+    if (count >= MAX_TRACES) return;
+    this.#noTexts.set(reason, count + 1);
     this.#slips.noText(reason, placeOfCall(traceCall(callee), null));
   }
 

@@ -332,11 +332,12 @@ export class SlipLog {
   }
 
   objectText(reason: string, place: string | null): void {
-    if (this.#isNew(place, OBJECT_IN_TEXT)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
+    if (this.#isNew(place, reason)) this.#log.warn({ place, reason }, OBJECT_IN_TEXT);
   }
 
+  /** A helper may write many columns at one place. */
   noText(reason: string, place: string | null): void {
-    if (this.#isNew(place, NO_TEXT)) this.#log.warn({ place, reason }, NO_TEXT);
+    if (this.#isNew(place, reason)) this.#log.warn({ place, reason }, NO_TEXT);
   }
 
   unreadRows(method: "run" | "exec", place: string | null, request: string | null): void {

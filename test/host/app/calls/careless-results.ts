@@ -29,6 +29,11 @@ export const carelessResults: App = async (app, { pool }) => {
     await writeFile(devNull, "a picture");
     return (await pool.write(request, (db) => db.prepare(INSERT).run("saved picture").changes)).value;
   });
+  app.post<{ Params: { use: string } }>("/shared-statement/:use", async (request) => {
+    const sql =
+      request.params.use === "store" ? "insert or ignore into t (name) values (?)" : "delete from t where name = ?";
+    return (await pool.write(request, (db) => db.prepare(sql).run(4711).changes)).value;
+  });
   app.post("/random-id", async (request) => {
     const id = randomUUID();
     await pool.write(request, (db) => db.prepare(INSERT).run(id));
