@@ -42,8 +42,9 @@ let copiedConfig: string | null = null;
 async function prepare(configHash: string, hasNews: boolean): Promise<void> {
   if (isFolder(to) || hasNews)
     await claimPlace({ vault, backup, to, cluster, isEncrypted: key !== null, random: systemRandom });
-  const text = await readFile(config, "utf8");
-  if (`${configHash} ${text}` === copiedConfig) return;
+  // The data must go on into the backup. The host reports an unreadable file by itself, and a later pass copies it.
+  const text = await readFile(config, "utf8").catch(() => null);
+  if (text === null || `${configHash} ${text}` === copiedConfig) return;
   const { decisions = NO_DECISIONS } = (await new RevisionLog(vault).newest()) ?? {};
   await copyConfig(backup, withDecidedPools(text, decisions, { file: config, env: process.env }));
   copiedConfig = `${configHash} ${text}`;

@@ -6,6 +6,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -203,6 +204,23 @@ async function adopt(nodes: Nodes, copy: string, ids: readonly string[]): Promis
 }
 
 const [served, backups] = [temporaryFolder(), temporaryFolder()];
+
+test("hosts that cannot read their configuration any more go on copying the data", async () => {
+  const { nodes, copy } = await backedUpCluster();
+  await until(() => restored(nodes, copy).then(Boolean, () => false), { everyMs: 500 });
+  const [moved, file] = [join(nodes.folder, "moved.yaml"), join(nodes.folder, "later.db")];
+  renameSync(nodes.config, moved);
+  const writers = new Writers({ url: () => nodes.url(), clients: 1, space: "load", restMs: 5 });
+  await until(() => writers.acknowledged.length > 0);
+  await writers.stop();
+  const isCopied = (): boolean => {
+    rmSync(file, { force: true });
+    execFileSync(process.execPath, [MAIN, "restore", "--from", copy, "--to", file, "--config", moved]);
+    return idsIn(file).size >= writers.acknowledged.length;
+  };
+  await until(isCopied, { everyMs: 500 });
+  expect(idsIn(file).size).toBeGreaterThan(0);
+});
 
 test("the doctor's advice for a backup that somebody has emptied leads to a new one", async () => {
   const { nodes, copy } = await backedUpCluster();
