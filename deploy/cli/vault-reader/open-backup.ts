@@ -1,5 +1,5 @@
 /** Opens the backups of a cluster for one command. */
-import { existsSync } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { Option } from "commander";
@@ -16,7 +16,7 @@ import { openPlace, type BackupPlace } from "../../../host/backup/open-place.ts"
 import { readPlaceMark } from "../../../host/backup/backup-place.ts";
 import { LineVault } from "../../../host/backup/line-vault.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
-import { NEW_CONFIG, type CommandContext, type ConfigOption } from "../terminal/command.ts";
+import { INSTALLED, NEW_CONFIG, type CommandContext, type ConfigOption } from "../terminal/command.ts";
 
 export const keyOption = (): Option =>
   new Option("--key <file>", "the key of an encrypted backup that the configuration does not have");
@@ -27,9 +27,21 @@ export const keyOption = (): Option =>
  */
 export function configIfNeeded(
   { config, from }: ConfigOption & { readonly from?: string },
-  { env }: CommandContext,
+  { env }: Pick<CommandContext, "env">,
+  installed = INSTALLED,
 ): Config | null {
-  return from !== undefined && config === NEW_CONFIG && !existsSync(config) ? null : loadConfig(config, env);
+  const isAbsent = config === installed ? !mayRead(config) : config === NEW_CONFIG && !existsSync(config);
+  return from !== undefined && isAbsent ? null : loadConfig(config, env);
+}
+
+/** Only the user of the nodes may read the configuration of an installed cluster. */
+function mayRead(file: string): boolean {
+  try {
+    accessSync(file, constants.R_OK);
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the place with the settings of its connection, if the configuration has it. @param key a file that a person has named */
