@@ -61,6 +61,7 @@ function refuseSyntax(reading: Reading): void {
   const hint = hintFor(written);
   const path = /^\s*(?:- +)?([\w.-]+):/.exec(written)?.[1] ?? "(syntax)";
   if (place !== null) refuseColon(reading, { path, line }, "key");
+  if (fault.code === "DUPLICATE_KEY") refuse(reading, { path, line }, "a key for the second time", "each key once");
   if (fault.code === "TAB_AS_INDENT") refuse(reading, { path, line }, "a tab as indentation", "spaces");
   if (fault.code === "BAD_INDENT" && fault.message.includes("same column"))
     refuse(reading, { path, line }, "another indentation than that of its neighbours", "the same number of spaces");

@@ -628,7 +628,13 @@ const CASES: Readonly<Record<string, Case>> = {
     found: "secret.file and secret.env",
     accepted: "one of the two",
   },
-  "a key given twice": { text: add("cluster: other"), line: 9, key: "cluster", found: "unique", accepted: "YAML" },
+  "a key given twice": {
+    text: add("cluster: other"),
+    line: 9,
+    key: "cluster",
+    found: "for the second time",
+    accepted: "each key once",
+  },
   "a key with a space too few": {
     text: add("health:\n  failures: 3\n interval: 1s"),
     line: 11,
