@@ -1,5 +1,5 @@
 /** Opens the backups of a cluster for one command. */
-import { accessSync, constants, existsSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { Option } from "commander";
@@ -8,6 +8,7 @@ import { loadConfig } from "../../../shared/config/load-config.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError, isHotspareError } from "../../../shared/errors.ts";
 import type { PoolId } from "../../../shared/ids.ts";
+import { mayRead } from "../../../shared/local-files.ts";
 import type { Random } from "../../../shared/random.ts";
 import { DEFAULT_POLL_MS, formatBucketUrl, isBucket, parseBucketUrl } from "../../../shared/vault/bucket-url.ts";
 import type { Vault } from "../../../shared/vault/vault.ts";
@@ -30,18 +31,9 @@ export function configIfNeeded(
   { env }: Pick<CommandContext, "env">,
   installed = INSTALLED,
 ): Config | null {
+  // Only the user of the nodes may read the configuration of an installed cluster.
   const isAbsent = config === installed ? !mayRead(config) : config === NEW_CONFIG && !existsSync(config);
   return from !== undefined && isAbsent ? null : loadConfig(config, env);
-}
-
-/** Only the user of the nodes may read the configuration of an installed cluster. */
-function mayRead(file: string): boolean {
-  try {
-    accessSync(file, constants.R_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Returns the place with the settings of its connection, if the configuration has it. @param key a file that a person has named */
