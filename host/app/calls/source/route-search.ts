@@ -1,10 +1,10 @@
-/** Searches the source of each route once, after its first success, and the hooks of the application along with it. */
+/** Searches the source of each route once, after its first success, and the files of the application along with it. */
 import { applicationFiles } from "../../../../shared/runtime/application-files.ts";
-import { localFileIn } from "./local-file.ts";
+import { localDatabasesIn, localFileIn } from "./local-file.ts";
 import type { MissedValue } from "./missed-value.ts";
 import { unawaitedHelper, unawaitedInHooks } from "./unawaited-helper.ts";
 
-/** The pools of a thread share its modules, so one of them searches each file for hooks. */
+/** The pools of a thread share its modules, so one of them searches each file. */
 const searchedFiles = new Set<string>();
 /** A response waits for the search. The first response of the next route continues it. */
 const FILES_AT_ONCE = 100;
@@ -13,7 +13,7 @@ const MAX_RESPONSES = 2000;
 
 export interface RouteFinding extends MissedValue {
   readonly type: "unawaited" | "local file";
-  /** Absent for a hook, which belongs to no single request. */
+  /** Absent for a hook or a database, which belongs to no single request. */
   readonly request?: string | null;
 }
 
@@ -47,6 +47,7 @@ export class RouteSearch {
       ...(missed === null ? [] : [{ type: "unawaited", ...missed, request } as const]),
       ...(saved === null ? [] : [{ type: "local file", ...saved, request } as const]),
       ...files.flatMap(unawaitedInHooks).map((inHook) => ({ type: "unawaited", ...inHook }) as const),
+      ...files.flatMap(localDatabasesIn).map((opened) => ({ type: "local file", ...opened }) as const),
     ];
   }
 }

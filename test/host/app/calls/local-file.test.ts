@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { localFileIn } from "../../../../host/app/calls/source/local-file.ts";
+import { localDatabasesIn, localFileIn } from "../../../../host/app/calls/source/local-file.ts";
 import { temporaryFolder } from "../../../shared/config/example-config.ts";
 
 const folder = temporaryFolder();
@@ -35,3 +35,32 @@ it.each([
   ["calls a library with such a function", 'import sftp from "./sftp.js";', "await sftp.writeFile(name);", "post"],
   ["has the word in a comment", FS, "// writeFile(name) came before pool.files", "post"],
 ])("the host names no route that %s", (_, head, body, method) => expect(namedLine(head, body, method)).toBeNull());
+
+const SQLITE = 'import { DatabaseSync } from "node:sqlite";';
+const INSERT = 'own.prepare("insert into notes values (?)").run(text);';
+
+function namedDatabases(head: string, opening: string, use: string): readonly string[] {
+  const file = join(folder, `module-${(files += 1)}.js`);
+  writeFileSync(file, `${head}\n${opening}\n${use}`);
+  return localDatabasesIn(file).map(({ place }) => place.replace(file, ""));
+}
+
+it.each([
+  [SQLITE, 'const own = new DatabaseSync("notes.db");', INSERT],
+  [
+    'const Database = require("better-sqlite3");',
+    "const own = new Database(file)",
+    "own.exec(`\n  CREATE TABLE t (a)`)",
+  ],
+  ['import sqlite3 from "sqlite3";', 'const own = new sqlite3.Database("a.db");', "own.run('update t set a = 1');"],
+])("the host names a database that the application opens itself: %s", (head, opening, use) =>
+  expect(namedDatabases(head, opening, use)).toEqual([":2"]),
+);
+
+it.each([
+  ["is in memory", 'const own = new DatabaseSync(":memory:");', INSERT],
+  ["is opened for reading", 'const own = new DatabaseSync("old.db", {\n readOnly: true });', INSERT],
+  ["is only read", 'const own = new DatabaseSync("zip.db");', 'own.prepare("select 1"); db.exec("delete from t");'],
+  ["is temporary", 'const own = new DatabaseSync(join(tmpdir(), "export.db"));', INSERT],
+  ["stands in a comment", '// const own = new DatabaseSync("notes.db");', INSERT],
+])("the host names no database that %s", (_, opening, use) => expect(namedDatabases(SQLITE, opening, use)).toEqual([]));
