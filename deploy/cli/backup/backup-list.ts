@@ -1,6 +1,6 @@
 /** `hotspare backup list`: for each place and pool, which states can be restored. */
 import type { Command } from "commander";
-import { reasonOf, HotspareError } from "../../../shared/errors.ts";
+import { isHotspareError, reasonOf, HotspareError } from "../../../shared/errors.ts";
 import { placeText } from "../../../shared/vault/place-text.ts";
 import { listPools } from "../../../host/vault/unconfigured-pools.ts";
 import { withConfig, withExample, withJson, type CommandContext, type CommandOptions } from "../terminal/command.ts";
@@ -41,8 +41,11 @@ async function run(options: ListOptions, context: CommandContext): Promise<void>
     throw new HotspareError("HS_USAGE", { reason: `${config?.file} has no backup. docs/backup.md says how to begin` });
   const found = await Promise.all(places.map((place) => look(place, context)));
   context.print(json ? JSON.stringify({ places: found }) : found.map(textOf).join("\n\n"));
-  const bad = found.filter((place) => place.problem !== null).map((place) => place.to);
-  if (bad.length > 0) throw new HotspareError("HS_BACKUP_UNUSABLE", { place: bad.join(" and "), reason: "see above" });
+  const bad = found.filter((place) => place.problem !== null);
+  if (bad.length === 0) return;
+  // A timer or a script may keep only the error, so it names the causes too.
+  const reason = [...new Set(bad.map((place) => place.problem))].join("; ");
+  throw new HotspareError("HS_BACKUP_UNUSABLE", { place: bad.map((place) => place.to).join(" and "), reason });
 }
 
 async function look(place: BackupPlace, context: CommandContext): Promise<Place> {
@@ -57,7 +60,9 @@ async function look(place: BackupPlace, context: CommandContext): Promise<Place>
     });
     return { to: placeText(place.to), pools: spans, problem: null };
   } catch (error) {
-    return { to: placeText(place.to), pools: [], problem: reasonOf(error) };
+    const namesPlace = isHotspareError(error) && error.code === "HS_BACKUP_UNUSABLE";
+    const problem = namesPlace ? String(error.details["reason"]) : reasonOf(error);
+    return { to: placeText(place.to), pools: [], problem };
   }
 }
 
