@@ -98,18 +98,13 @@ export class CheckedDbs {
   readonly #missing = new MissingValues();
   readonly #textColumns = new TextColumns();
   readonly #slips: SlipLog;
-  readonly #traces = new Map<string, number>();
+  /** By slip, and then by statement or reason, so that a frequent slip hides no other one. */
+  readonly #traces = new Map<keyof SlipLog, Map<string, number>>();
   /** The texts of functions whose `db` was used after their end, as by a helper that their text does not show. */
   readonly #late = new Set<string>();
   /** By the text of a write's function: whether it prepares a statement and drops it. */
   readonly #drops = new Map<string, boolean>();
   readonly #isOfUser: boolean;
-  #objectTexts = 0;
-  /** By reason, so that a frequent slip hides no other column. */
-  readonly #noTexts = new Map<string, number>();
-  #unreadQueries = 0;
-  #doubtfulIds = 0;
-  #refusedChanges = 0;
 
   constructor(slips: SlipLog, isOfUser: boolean) {
     this.#isOfUser = isOfUser;
@@ -261,14 +256,14 @@ export class CheckedDbs {
 
   /** After an insert that has added no row, SQLite returns the id of an earlier one, perhaps of another table. */
   #watched(result: ReturnType<Statement["run"]>, sql: string, call: Call): ReturnType<Statement["run"]> {
-    if (!this.#isOfUser || this.#doubtfulIds >= MAX_TRACES) return result;
+    if (!this.#isOfUser) return result;
     const isUpsert = UPSERTS.test(sql);
     if (!isUpsert && result.changes > 0) return result;
     const source = String(call.given);
     if (!source.includes("lastInsertRowid") || (!isUpsert && source.includes("changes"))) return result;
     const get = (): number | bigint => {
-      if (!call.isOver) this.#slips.doubtfulId(placeOfCall(traceCall(get), null), call.request);
-      this.#doubtfulIds += 1;
+      if (!call.isOver && this.#mayTrace("doubtfulId", sql))
+        this.#slips.doubtfulId(sql, placeOfCall(traceCall(get), null), call.request);
       return result.lastInsertRowid;
     };
     const set = (value: unknown): void => void Reflect.set(result, "lastInsertRowid", value);
@@ -319,39 +314,38 @@ export class CheckedDbs {
   #lookForObjects(sql: string, parameters: Values, callee: (...args: never[]) => unknown): void {
     const reason = findObjectText(sql, parameters);
     // Clients may send such texts for ever.
-    if (reason === null || this.#objectTexts >= MAX_TRACES) return;
-    this.#objectTexts += 1;
+    if (reason === null || !this.#mayTrace("objectText", reason)) return;
     this.#slips.objectText(reason, placeOfCall(traceCall(callee), null));
   }
 
   #lookForQuery(method: "run" | "exec", sql: string, call: Call, callee: (...args: never[]) => unknown): void {
-    if (!SELECTS.test(sql) || this.#unreadQueries >= MAX_TRACES) return;
-    this.#unreadQueries += 1;
-    this.#slips.unreadRows(method, placeOfCall(traceCall(callee), null), call.request);
+    if (!SELECTS.test(sql) || !this.#mayTrace("unreadRows", sql)) return;
+    this.#slips.unreadRows(method, sql, placeOfCall(traceCall(callee), null), call.request);
   }
 
   #lookForChange(sql: string, call: Call, callee: (...args: never[]) => unknown): void {
-    if (!CHANGES.test(sql) || this.#refusedChanges >= MAX_TRACES) return;
-    this.#refusedChanges += 1;
+    if (!CHANGES.test(sql) || !this.#mayTrace("changedAfterRefusal", sql)) return;
     this.#slips.changedAfterRefusal(placeOfCall(traceCall(callee), null), call.request);
   }
 
   #lookForNoText(reason: string | null, callee: (...args: never[]) => unknown): void {
-    if (reason === null) return;
-    const count = this.#noTexts.get(reason) ?? 0;
-    if (count >= MAX_TRACES) return;
-    this.#noTexts.set(reason, count + 1);
+    if (reason === null || !this.#mayTrace("noText", reason)) return;
     this.#slips.noText(reason, placeOfCall(traceCall(callee), null));
   }
 
   /** Afterwards, because a wrong value is an error of its own. */
   #look(sql: string, parameters: Values, callee: (...args: never[]) => unknown): void {
     const missing = this.#missing.find(sql, parameters);
-    if (missing === null) return;
-    const traces = this.#traces.get(sql) ?? 0;
-    if (traces >= MAX_TRACES || (traces === 0 && this.#traces.size >= MAX_STATEMENTS)) return;
-    this.#traces.set(sql, traces + 1);
+    if (missing === null || !this.#mayTrace("missed", sql)) return;
     this.#slips.missed(sql, missing, placeOfCall(traceCall(callee), null));
+  }
+
+  #mayTrace(slip: keyof SlipLog, what: string): boolean {
+    const counts = this.#traces.getOrInsertComputed(slip, () => new Map());
+    const count = counts.get(what) ?? 0;
+    if (count >= MAX_TRACES || (count === 0 && counts.size >= MAX_STATEMENTS)) return false;
+    counts.set(what, count + 1);
+    return true;
   }
 }
 

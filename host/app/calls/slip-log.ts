@@ -71,7 +71,7 @@ const NO_PLUGIN =
 /** Places whose calls end well are named once, and no more of them than this. */
 const MAX_PLACES = 1000;
 /** A helper may prepare many statements at one place, and SQL with values in its text is new each time. */
-const MAX_UNRUN = 10;
+const MAX_AT_PLACE = 10;
 /** Finding the place of a call takes time, so only the first results of a process are looked at. */
 const MAX_RESULTS = 2000;
 /** Of a statement, in the log. */
@@ -96,7 +96,7 @@ export class SlipLog {
   readonly #log: Pick<Log, "error" | "warn">;
   readonly #hasSchema: boolean;
   readonly #places = new Set<string>();
-  readonly #unrun = new Map<string | null, number>();
+  readonly #statementsAt = new Map<string, number>();
   #lookups = 0;
   readonly #returns = new Set<string>();
   #results = 0;
@@ -235,12 +235,9 @@ export class SlipLog {
 
   /** No error, because programs may rely on it. `sql`: `null` if several statements have not run. */
   unrun(place: string | null, request: string | null, sql: string | null): void {
-    const which = sql === null ? "each one" : `"${sql.trim().slice(0, MAX_LETTERS)}"`;
+    const which = sql === null ? "each one" : quoted(sql);
     const reason = `the function of pool.write prepares a statement and drops it. Call .run() on ${which}`;
-    const count = this.#unrun.get(place) ?? 0;
-    if (count >= MAX_UNRUN || !this.#isNew(place, `${CHANGE_DROPPED} ${which}`)) return;
-    this.#unrun.set(place, count + 1);
-    this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
+    if (this.#isNewStatement(place, CHANGE_DROPPED, which)) this.#log.warn({ place, request, reason }, CHANGE_DROPPED);
   }
 
   /** No error, because the write may be one that can be repeated. */
@@ -340,18 +337,17 @@ export class SlipLog {
     if (this.#isNew(place, reason)) this.#log.warn({ place, reason }, NO_TEXT);
   }
 
-  unreadRows(method: "run" | "exec", place: string | null, request: string | null): void {
+  unreadRows(method: "run" | "exec", sql: string, place: string | null, request: string | null): void {
     const reason =
       method === "run"
-        ? "run() returns no rows, and its `changes` is that of an earlier statement. Call all() or get()"
-        : "db.exec returns no rows. Call db.prepare(sql).all()";
-    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
+        ? `run() returns no rows, and its \`changes\` is that of an earlier statement. Call all() or get() on ${quoted(sql)}`
+        : `db.exec returns no rows. Call db.prepare(sql).all() for ${quoted(sql)}`;
+    if (this.#isNewStatement(place, VALUE_MISSED, sql)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 
-  doubtfulId(place: string | null, request: string | null): void {
-    const reason =
-      "lastInsertRowid is that of another row if the statement adds none. Write `returning id`, and call get()";
-    if (this.#isNew(place, VALUE_MISSED)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
+  doubtfulId(sql: string, place: string | null, request: string | null): void {
+    const reason = `lastInsertRowid is that of another row if ${quoted(sql)} adds none. Write \`returning id\`, and call get()`;
+    if (this.#isNewStatement(place, VALUE_MISSED, sql)) this.#log.warn({ place, request, reason }, VALUE_MISSED);
   }
 
   staleRowid(place: string | null): void {
@@ -364,6 +360,13 @@ export class SlipLog {
     return this.#isNew(place, placeOfRoute(request) ?? "");
   }
 
+  #isNewStatement(place: string | null, slip: string, sql: string): boolean {
+    const count = this.#statementsAt.get(`${place} ${slip}`) ?? 0;
+    if (count >= MAX_AT_PLACE || !this.#isNew(place, `${slip} ${sql}`)) return false;
+    this.#statementsAt.set(`${place} ${slip}`, count + 1);
+    return true;
+  }
+
   #isNew(place: string | null, what = ""): boolean {
     const key = `${place} ${what}`;
     if (place === null || this.#places.has(key) || this.#places.size >= MAX_PLACES) return false;
@@ -371,6 +374,8 @@ export class SlipLog {
     return true;
   }
 }
+
+const quoted = (sql: string): string => `"${sql.trim().slice(0, MAX_LETTERS)}"`;
 
 function fieldsOf(request: FastifyRequest | string | null): object {
   if (request === null) return {};

@@ -87,6 +87,9 @@ export const carelessResults: App = async (app, { pool }) => {
       db.prepare("insert into t (name) values ('second')");
     }),
   );
+  app.post<{ Params: { column: string } }>("/query-behind-helper/:column", (request) =>
+    write(request, (db) => void db.prepare(`select ${request.params.column} from t`).run()),
+  );
   app.post("/dropped-beside-loop", (request) =>
     pool.write(request, (db) => {
       const insert = db.prepare(INSERT);

@@ -69,6 +69,13 @@ it("the log names a second wrong value at one line, also after the first one has
   expect(logged.map(({ reason }) => /stores|is compared/.exec(String(reason))?.[0])).toEqual(["stores", "is compared"]);
 });
 
+it("the log names each query that one line runs with run(), also after the first one has come very often", async () => {
+  for (let count = 0; count < 110; count += 1) await post("/query-behind-helper/id");
+  expect(await post("/query-behind-helper/name")).toBe("200");
+  await until(() => logged.length > 1);
+  expect(logged.map(({ reason }) => /select \w+/.exec(String(reason))?.[0])).toEqual(["select id", "select name"]);
+});
+
 it("the log names a key that another request uses again, also after a client's retry", async () => {
   for (const [at, body] of ["5", "5", "7"].entries()) {
     expect(logged).toEqual([]);
