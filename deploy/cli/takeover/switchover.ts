@@ -122,7 +122,9 @@ interface Move {
 }
 
 const doubtsOf = (order: Order<SwitchoverOptions>, move: Move): readonly string[] =>
-  [workerDoubt(order, move.pool, move.successor), codeDoubt(order, move)].filter((text) => text !== null);
+  [workerDoubt(order, move.pool, move.successor), codeDoubt(order, move) ?? outdatedDoubt(order, move)].filter(
+    (text) => text !== null,
+  );
 
 /** Somebody who has deployed to only one standby expects that the switchover goes there. */
 function codeDoubt({ snapshot, options }: Order<SwitchoverOptions>, { pool, from, successor }: Move): string | null {
@@ -132,6 +134,12 @@ function codeDoubt({ snapshot, options }: Order<SwitchoverOptions>, { pool, from
   const other = snapshot.hosts.find(({ host }) => (codeAt(host.id) ?? code) !== code)?.host.id;
   if (other === undefined) return null;
   return `${successor} runs the same code as ${from}, and ${other} runs other code. If that is the version that should serve, run hotspare switchover --pool ${pool} --to ${other}`;
+}
+
+/** Somebody who has copied a version to that machine, and has forgotten the restart, expects that it serves now. */
+function outdatedDoubt({ snapshot }: Order, { pool, successor }: Move): string | null {
+  if (poolEntryAt(snapshot, successor, pool)?.isCodeOutdated !== true) return null;
+  return `${successor} runs the code that it loaded at its start, and its disk has other code now. To deploy that, see docs/upgrade.md, Your application`;
 }
 
 /** Such a host serves requests, so the move goes on, but its jobs may stop. */

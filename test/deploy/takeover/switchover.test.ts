@@ -43,6 +43,14 @@ test("switchover says that it has passed over the only standby with other code",
   expect((await switchover()).err).not.toContain("other code");
 });
 
+test("switchover says that the next host has not loaded the code that is on its disk", async () => {
+  const doubt = "host-b runs the code that it loaded at its start";
+  expect((await switchover("--dry-run")).out).not.toContain(doubt);
+  nodes.report("host-b", { ...nodes.reports.get("host-b")?.pools[0], code: "old", isCodeOutdated: true });
+  expect((await switchover("--dry-run")).out).toContain(doubt);
+  expect((await switchover("--to", "host-b")).err).toContain(doubt);
+});
+
 test("switchover --dry-run counts the schema entries of the next host, of which an older primary knows nothing", async () => {
   const standby = nodes.reports.get("host-b")?.pools[0];
   nodes.report("host-b", { ...standby, entriesMs: 30_000 });
