@@ -2,9 +2,10 @@
  * Checks the direction of imports: each folder may import only those below it in this list, so that a reader can stop
  * at any level. `host/` and `proxy/` never import each other; the linter checks that.
  */
+import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path/posix";
 import { describe, expect, it } from "vitest";
-import { readSource, type SourceFile } from "./source-code.ts";
+import { readSource, root, type SourceFile } from "./source-code.ts";
 
 const LAYERS: readonly string[] = [
   "deploy",
@@ -160,6 +161,20 @@ describe("the folders of the source", () => {
       }),
     );
     expect(upwards).toEqual([]);
+  });
+
+  // All other tests run in this folder, which also has the packages for development.
+  it("import only packages that an installation has", () => {
+    const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Record<string, object>;
+    const installed = Object.keys({ ...manifest["dependencies"], ...manifest["peerDependencies"] });
+    const shipped = source.filter(({ path }) => path !== "deploy/bundle.ts");
+    const imported = shipped.flatMap(({ text }) =>
+      [...text.matchAll(/(?:^(?:import (?!type ).*|\}) from |\bawait import\()"((?:@[\w-]+\/)?[\w-]+)["/]/gm)].map(
+        ([, name = ""]) => name,
+      ),
+    );
+    expect(imported).toContain("nodemailer");
+    expect(imported.filter((name) => !installed.includes(name))).toEqual([]);
   });
 
   it(`have at most ${MAX_ENTRIES} entries each`, () => {
