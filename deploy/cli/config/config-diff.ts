@@ -3,6 +3,7 @@ import type { Command } from "commander";
 import { restartCaution } from "../../../proxy/status/node-remarks.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { HotspareError } from "../../../shared/errors.ts";
+import { unwrittenEntries, type UnwrittenEntries } from "../../../shared/live-config/write-membership.ts";
 import { formatAddress } from "../../../shared/net/address.ts";
 import { currentConfig } from "../cluster/current-config.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
@@ -33,7 +34,7 @@ async function run(written: Config, { config: file, json }: CommandOptions, cont
   context.print(json ? JSON.stringify({ file: config.file, hash: config.hash, nodes }) : nodes.map(textOf).join("\n"));
   const differing = nodes.filter((node) => !isAlike(node));
   if (differing.length > 0) {
-    const advice = await adviceOn({ ...config, file }, nodes, context);
+    const advice = await adviceOn({ ...config, file }, unwrittenEntries(written, config), nodes, context);
     throw new HotspareError("HS_CONFIG_DIFFERS", { nodes: namesOf(differing), file, ...advice });
   }
   const silent = nodes.find(({ reached }) => !reached);
@@ -46,12 +47,17 @@ async function run(written: Config, { config: file, json }: CommandOptions, cont
   });
 }
 
-async function adviceOn(config: Config, nodes: readonly NodeCopy[], context: CommandContext) {
+async function adviceOn(
+  config: Config,
+  unwritten: UnwrittenEntries,
+  nodes: readonly NodeCopy[],
+  context: CommandContext,
+) {
   const { hosts, decisions } = await withClient(config, context, (client) => client.snapshot());
   const reports = hosts.flatMap(({ report }) => report ?? []);
   const silent = hosts.flatMap((reply) => (reply.report === null && reply.refuses !== true ? [reply.host.id] : []));
   const copies = nodes.flatMap((node) => (node.hash === null || hasFile(node) ? [] : [{ ...node, hash: node.hash }]));
-  const odd = oddCopy(config, copies, writesOf(reports));
+  const odd = oddCopy({ ...config, unwritten }, copies, writesOf(reports));
   const wrong = nodes.filter(({ problem }) => problem !== null);
   const waiting = nodes.filter(({ pendingRestart }) => pendingRestart.length > 0);
   const caution = restartCaution(waiting.flatMap(({ pendingRestart }) => pendingRestart));

@@ -86,3 +86,10 @@ test.each([
   const waiting = other([{ ...FASTER, key }], "a").map((copy) => ({ ...copy, pendingRestart: [path] }));
   expect(oddCopy(HERE, [...same("b"), ...waiting], new Map()) !== null).toBe(isOdd);
 });
+
+test("nobody is told to copy a file to a node that has joined before the file has its entry", () => {
+  const here = { ...HERE, unwritten: { hosts: [{ id: "d" }], proxies: [], pools: [] } };
+  const mendFor = (node: string) => oddCopy(here, [...same("b", "c"), ...other([FASTER], node)], new Map())?.mend;
+  expect(mendFor("d")).toMatch(/^add d to hotspare.yaml .* and then copy the file to the machines of d;/);
+  expect(mendFor("a")).toMatch(/^copy hotspare.yaml to the machines of a;/);
+});

@@ -98,7 +98,7 @@ const unwrittenLists = ({ config, unwritten }: DoctorFacts): readonly FindingLin
       ? []
       : warning(
           SUBJECT,
-          `${config.file} lacks ${list} that a command has added, so their settings would be lost with the vault`,
+          `${config.file} lacks ${list} that a command has added, so their settings would be lost with the vault${list === "pools" ? "" : ", and they cannot start with a copy of this file"}`,
           `add to ${list} in the file of each machine, each entry on a line of its own after "- ": ${entries.map((entry) => JSON.stringify(entry)).join(", ")}`,
         ),
   );
@@ -148,7 +148,7 @@ function copies(facts: DoctorFacts): readonly FindingLine[] {
   // An import counts as a write, also before a host reports its pool.
   for (const { pool, isImported } of vault.seen ? vault.pools : [])
     if (isImported) writes.set(pool, Math.max(1, writes.get(pool) ?? 0));
-  const odd = oddCopy(config, known, writes);
+  const odd = oddCopy({ ...config, unwritten: facts.unwritten }, known, writes);
   const text = `${others.join(", ")} run with another configuration than ${config.file}`;
   const links = { states: [trouble.configuration] };
   if (odd === null)

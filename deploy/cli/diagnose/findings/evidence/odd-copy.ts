@@ -4,6 +4,7 @@
  * If each lacks such a pool, a person decides. Pure.
  */
 import { writesAt } from "../../../../../host/vault/unconfigured-pools.ts";
+import type { UnwrittenEntries } from "../../../../../shared/live-config/write-membership.ts";
 import type { HostReport } from "../../../../../shared/wire/reports.ts";
 import { THERE, type Difference } from "../../../cluster/copies/config-differences.ts";
 
@@ -20,6 +21,8 @@ export interface RunningCopy {
 export interface OwnCopy {
   readonly file: string;
   readonly hash: string;
+  /** Entries that commands have added. They count for `hash`, although the file lacks them. */
+  readonly unwritten?: UnwrittenEntries | undefined;
 }
 
 export interface OddCopy {
@@ -29,7 +32,7 @@ export interface OddCopy {
 
 /** @param writes by pool, how many are known. @returns `null` if no copy differs. */
 export function oddCopy(
-  { file, hash }: OwnCopy,
+  { file, hash, unwritten }: OwnCopy,
   copies: readonly RunningCopy[],
   writes: ReadonlyMap<string, number>,
 ): OddCopy | null {
@@ -42,7 +45,12 @@ export function oddCopy(
   // With the id alone this machine would serve the pool with the program of another one.
   const rename = (right: string, wrong: string): string =>
     `write id: ${right} in place of id: ${wrong} in ${file}, and make the rest of that entry as it is at ${rival.node}`;
-  const spread = `copy ${file} to the machines of ${there}`;
+  const joined = [...(unwritten?.hosts ?? []), ...(unwritten?.proxies ?? [])];
+  const lacking = others.filter(({ node }) => joined.some(({ id }) => id === node));
+  const spread =
+    lacking.length === 0
+      ? `copy ${file} to the machines of ${there}`
+      : `add ${namesOf(lacking)} to ${file} as hotspare doctor prints it, because no node starts without its entry, and then copy the file to the machines of ${there}`;
   const theirs =
     others.length === 1 ? `the copy of ${there} is the odd one` : `the copies of ${there} are the odd ones`;
   const { missing, added } = poolsOf(rival);
