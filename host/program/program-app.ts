@@ -284,8 +284,9 @@ class ProgramAnswers {
       await scan();
       const hasWritten = await gate.answer(writer, { ...answer, request: watched.line });
       if (answer.status < 400) health.noted(hasWritten);
-      health.failedWrites.heard(watched, { status: answer.status, write: hasWritten ? "done" : "none" });
       if (answer.status < 400 && beganMs !== null) problem = misplaced.find(watched.line, beganMs, hasWritten);
+      const outcome = { status: answer.status, write: hasWritten ? "done" : "none" } as const;
+      health.failedWrites.heard(watched, problem === null ? outcome : { status: 500, write: "failed" });
       if (problem === null) return answer;
     } catch (error) {
       // A record may have its changes, or even its answer.
@@ -297,7 +298,7 @@ class ProgramAnswers {
     throw new HotspareError(
       "HS_APP_INVALID",
       { app: "run", reason: problem },
-      { message: `Hotspare cannot keep this write: ${problem}` },
+      { message: `The program has made this write, but Hotspare cannot keep it: ${problem}` },
     );
   }
 

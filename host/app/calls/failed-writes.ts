@@ -48,7 +48,7 @@ export class FailedWrites {
   get problem(): string | null {
     const nowMs = this.#clock.monotonicMs();
     if (this.#failures.length >= IN_A_ROW && nowMs - this.#lastMs < KNOWN_MS)
-      return `${FAILS_WRITES}: ${IN_A_ROW} writing requests or more have got an error of its own (5xx), and none has written since`;
+      return `${FAILS_WRITES}: ${IN_A_ROW} writing requests or more have got an error (5xx), and none has written since`;
     const hanging = this.#hanging(nowMs);
     if (hanging.length < HANGING) return null;
     return `${FAILS_WRITES}: ${HANGING} writing requests or more have had no answer for ${HANG_MS / 1000} s, such as ${hanging[0]?.line.slice(0, MAX_LETTERS)}, and none has written since`;

@@ -154,3 +154,28 @@ test("the log names a stream that answers a POST, once", async () => {
     expect.stringContaining("POST /chat may write, so its client gets the events only at their end"),
   ]);
 });
+
+test("writes that the host refuses, because their database is outside of the data folder, count as failed", async () => {
+  const server = createServer((socket) => socket.once("data", () => socket.end("HTTP/1.1 204 No Content\r\n\r\n")));
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const nothing = async (): Promise<void> => undefined;
+  const program = {
+    port: (server.address() as AddressInfo).port,
+    ready: nothing,
+    scan: nothing,
+    health: { noted: nothing, failedWrites: new FailedWrites(clock) },
+    ends: async () => false,
+    gate: { admit: async () => ({}), answer: async () => false },
+    misplaced: { begins: () => 0, find: () => "the program keeps its data in blog.db" },
+    requests: new Set(),
+  };
+  const app = fastify();
+  const runner = (): never => ({ running: Promise.resolve(program) }) as never;
+  const { register } = programApp({ runner, keepMs: { clientMs: 1, proxyMs: 1 }, clock });
+  await register(app, { pool: { id: parsePoolId("main") } as never, settings: () => ({}) as never, clock });
+  for (let count = 0; count < 20; count += 1)
+    expect((await app.inject({ method: "POST", url: "/posts" })).body).toContain("has made this write");
+  await app.close();
+  server.close();
+  expect(program.health.failedWrites.problem).toContain("the program fails its writes");
+});

@@ -69,7 +69,7 @@ it("long polls are no problem once one has had its answer", async () => {
 it.each(["/rpc?write", "/busy"])("a search by POST does not hide that each %s fails", async (path) => {
   access.onWrite = () => Promise.reject(new Error("no such column"));
   for (let count = 0; count < 20; count += 1) for (const one of [path, "/rpc"]) await post(one);
-  expect(server.failedWrites.problem).toContain("have got an error of its own");
+  expect(server.failedWrites.problem).toContain("have got an error (5xx)");
 });
 
 it("writes that hung once are forgotten after a minute, but not while their clients wait", async () => {
