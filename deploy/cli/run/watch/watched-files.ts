@@ -115,6 +115,8 @@ export async function watchFiles(
     .flatMap((folder) => [...LOCK_FILES, ".env"].map((name) => join(folder, name)))
     .filter((path) => entries.some((entry) => entry.startsWith(dirname(path) + sep)) && !existsSync(path));
   ends.push(...absent.map((path) => whenWritten(path, () => edited(path))));
+  const besideServers = ofServers.flatMap((folder) => [...LOCK_FILES, ".env"].map((name) => join(folder, name)));
+  ends.push(...besideServers.map((path) => whenWritten(path, () => rewritten(path))));
   watchers.set(file, imported);
   await Promise.all(
     [...watchers.values()].map((watcher) => new Promise<void>((ready) => watcher.once("ready", ready))),
@@ -126,7 +128,7 @@ export async function watchFiles(
   };
 }
 
-/** Returns those files of the nearest folder that has any. Only for applications: an existing server may write them at each start. */
+/** Returns those files of the nearest folder that has any. */
 function nearest(path: string, names: readonly string[]): readonly string[] {
   const folder = dirname(path);
   const found = names.map((name) => join(folder, name)).filter((one) => existsSync(one));
@@ -171,7 +173,7 @@ function withoutTimeStamps(text: string, nowMs: number): string {
 
 const LOOK_MS = 200;
 
-/** For a file that does not exist yet. Returns a function that ends the looking. */
+/** For a file that may not exist yet. Returns a function that ends the looking. */
 function whenWritten(path: string, written: () => void): () => void {
   const compare = (now: Stats, before: Stats): void => void (now.mtimeMs !== before.mtimeMs && written());
   watchFile(path, { interval: LOOK_MS }, compare);

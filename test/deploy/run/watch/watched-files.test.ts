@@ -62,6 +62,19 @@ it("a server starts anew for JSON that it requires, and not for other JSON", asy
   expect([...seen]).toEqual([join(folder, "config.json")]);
 });
 
+it.each([".env", "package-lock.json"])("a server starts anew for its %s", async (name) => {
+  const folder = mkdtempSync(join(root, "beside-"));
+  writeFileSync(join(folder, name), "0");
+  const config = configOf(EXAMPLE);
+  const pools = config.pools.map((pool) => ({ ...pool, run: `cd ${folder} && npm start` }));
+  const [file, seen] = [join(root, "hotspare.yaml"), new Set<string>()];
+  onTestFinished(await watchFiles({ ...config, file, pools }, (path) => void seen.add(path), systemClock));
+  // The first look at the file may come after the first write.
+  let version = 0;
+  await until(() => (writeFileSync(join(folder, name), String((version += 1))), seen.size > 0));
+  expect([...seen]).toEqual([join(folder, name)]);
+});
+
 it.each([
   "shop/prices.json",
   "shop/settings.json",
