@@ -195,7 +195,7 @@ async function adopt(nodes: Nodes, copy: string, ids: readonly string[]): Promis
   const hotspare = (...args: readonly string[]): string =>
     execFileSync(process.execPath, [MAIN, ...args, "--config", config], { encoding: "utf8" });
   expect(hotspare("backup", "adopt", copy, "--key", join(nodes.folder, "backup.key"), "--yes", "--no-start")).toContain(
-    "Later writes are lost.",
+    "Later writes are lost, if there were any.",
   );
   expect(readFileSync(config, "utf8")).toContain("copyOf: test");
   const file = join(nodes.folder, "adopted.db");

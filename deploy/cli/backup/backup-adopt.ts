@@ -75,8 +75,8 @@ async function run(written: string, options: AdoptOptions, context: CommandConte
     const kept = existsSync(file) ? loadConfig(file, context.env) : null;
     if (kept !== null) refuseServed(kept, spans);
     for (const { pool, untilMs } of spans) {
-      const until = untilMs === null ? "its beginning" : formatTime(untilMs);
-      print(`pool ${pool}: complete until ${until}. Later writes are lost.`);
+      const last = untilMs === null ? "has no write" : `ends with a write of ${formatTime(untilMs)}`;
+      print(`pool ${pool}: the backup ${last}. Later writes are lost, if there were any.`);
     }
     const ports = options.port === undefined ? DEFAULT_PORTS : portBlock(options.port);
     const pools = asCopyOf(original, withPoolsOf(old, localClusterText(ports)));
