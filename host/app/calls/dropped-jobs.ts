@@ -7,13 +7,14 @@ import { nearestPlace, placeOfCall, traceCall, withLongStacks } from "../../../s
 import { MAKES_NEW, sourceOfKey } from "./doubtful-keys.ts";
 import { findLostPart } from "./responses/lost-parts.ts";
 import { setByStepAt } from "./source/fresh-value.ts";
-import { placeOfProperty } from "./source/source-text.ts";
+import { placeOfProperty, withSubstitutions } from "./source/source-text.ts";
 
 /**
  * `change`: the dropped statement adds no job, but changes rows. `repeated`: it would run again. `unawaited`: a read. `step`:
  * its name changes. `empty`: JSON keeps nothing of a value. `unkept`: a step sets a variable. `error`: a job returns one.
+ * `argument`: a job takes its argument for its data.
  */
-export const SLIP_KINDS = ["change", "repeated", "unawaited", "step", "empty", "unkept", "error"] as const;
+export const SLIP_KINDS = ["change", "repeated", "unawaited", "step", "empty", "unkept", "error", "argument"] as const;
 
 export interface DroppedJob {
   /** File and line of the application; `null`: unknown. */
@@ -128,6 +129,26 @@ export function findReturnedError(name: string, result: unknown, declaredAt: str
   if (!(result instanceof Error)) return;
   const reason = `job ${name} has returned it, at its end or from a step. Throw it, so that the job runs again`;
   tellOnce({ place: declaredAt && placeOfProperty(declaredAt, name), reason, kind: "error" }, `${name} error`);
+}
+
+const CALLED_DATA = /^(?:async\s*)?(?:(?:function\b)?\s*\w*\s*\(\s*)?(data|payload)\b/;
+const OF_JOB: ReadonlySet<string> = new Set(["token", "signal", "pool", "step", "complete"]);
+const searched = new WeakSet<object>();
+
+/** Call it before a job runs. Its argument has an `id` and a `name`, too, so `data.id` gives a wrong value and no error. */
+export function findMistakenData(name: string, run: (job: never) => unknown, declaredAt: string | null = null): void {
+  if (searched.has(run)) return;
+  searched.add(run);
+  const code = withSubstitutions(String(run));
+  const [, argument] = CALLED_DATA.exec(code) ?? [];
+  if (argument === undefined) return;
+  const fields = [...code.matchAll(new RegExp(String.raw`(?<![\w$.])${argument}\??\.(\w+)`, "g"))].map(
+    ([, of = ""]) => of,
+  );
+  const field = fields.find((one) => !OF_JOB.has(one));
+  if (field === undefined || fields.includes("data")) return;
+  const reason = `in job ${name}, ${argument}.${field} is not what addJob got. Write run: ({ data }) => …`;
+  tellOnce({ place: declaredAt && placeOfProperty(declaredAt, name), reason, kind: "argument" }, `${name} argument`);
 }
 
 const judged = new Set<string | null>();

@@ -53,6 +53,7 @@ export const JOB_UNAWAITED = "a job did not await a read, and ended without its 
 export const STEP_RENAMED = "a step of a job has another name in each attempt, and runs again";
 export const STEP_UNKEPT = "a step of a job sets a value that is not kept";
 export const JOB_ERRED = "a job returns an error, which counts as success";
+export const JOB_MISREAD = "a job takes its argument for its data";
 export const PROMISE_SENT = "a response of the application has a promise, which the client gets as {}";
 export const ROUTE_SILENT = "a request of the application gets no response";
 export const VALUE_MISSED = "the application misreads a result of the pool";

@@ -11,6 +11,7 @@ import {
   findDroppedJobs,
   findEmptiedValue,
   findRepeatedStep,
+  findMistakenData,
   findReturnedError,
   findReturnedStatement,
   findUnkeptValue,
@@ -167,6 +168,7 @@ export class JobRun {
     try {
       const work = async (): Promise<void> => {
         try {
+          findMistakenData(name, run, this.#options.declaredAt);
           const result: unknown = await calls.enter(() => run(job));
           findDroppedJobs(currentJob());
           if (this.#end === null)

@@ -14,6 +14,7 @@ import {
   JOB_BUSY,
   JOB_DROPPED,
   JOB_ERRED,
+  JOB_MISREAD,
   JOB_KEYLESS,
   JOB_UNAWAITED,
   JSON_EMPTY,
@@ -57,6 +58,7 @@ const SLIPS = {
   empty: JSON_EMPTY,
   unkept: STEP_UNKEPT,
   error: JOB_ERRED,
+  argument: JOB_MISREAD,
 };
 
 const nothing = (): void => undefined;

@@ -166,6 +166,8 @@ export default runJobs({
       return rows.length === 0 ? null : new Error(receipt);
     },
   },
+  mistaken: { run: (data) => data.complete(effect(data.id)) },
+  unusual: { run: (payload) => payload.complete(effect(`${payload.id} ${String(payload.data)}`)) },
   chain: { run: ({ data, complete }) => complete(newJob("count", null, { key: String(data) })) },
   /** Runs so rarely that no test sees it. */
   leap: { run: ({ id, complete }) => complete(effect(id)), every: "0 2 29 2 *", zone: "Europe/Berlin" },

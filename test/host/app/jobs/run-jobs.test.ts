@@ -1,7 +1,7 @@
 /** Jobs in real worker processes, on a pool without failover. */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { JOB_ERRED, JSON_EMPTY, STEP_UNKEPT, VALUE_MISSED } from "../../../../host/app/calls/slip-log.ts";
+import { JOB_ERRED, JOB_MISREAD, JSON_EMPTY, STEP_UNKEPT, VALUE_MISSED } from "../../../../host/app/calls/slip-log.ts";
 import { until } from "../../../until.ts";
 import { add, ask, effects, ended, errors, jobs, restart, useJobService } from "./job-service.ts";
 
@@ -135,6 +135,18 @@ test("the log of the host names each slip of a job that would silently give wron
     named(JSON_EMPTY, "step download of job misled has returned an ArrayBuffer"),
     named(VALUE_MISSED, "{ value: [rows] }"),
     named(JOB_ERRED, "Throw it"),
+  ]);
+  await ended();
+});
+
+test("the log of the host names a job that takes its argument for its data, and none that only calls it so", async () => {
+  const before = errors.length;
+  await add("unusual");
+  await ended();
+  await add("mistaken");
+  await until(() => errors.length > before);
+  expect(errors.slice(before)).toMatchObject([
+    { msg: JOB_MISREAD, reason: expect.stringContaining("in job mistaken, data.id is not what addJob got") },
   ]);
   await ended();
 });
