@@ -23,9 +23,11 @@ import { Spinner } from "../terminal/spinner.ts";
 import { onStopSignals } from "../terminal/stop-signals.ts";
 import { readCount } from "../terminal/option-values.ts";
 import { refuseOtherCluster } from "../cluster/machine/other-cluster.ts";
+import { readPastTime } from "../terminal/past-time.ts";
 
 interface EventsOptions extends CommandOptions {
   readonly follow?: true;
+  /** By the clock of this machine. */
   readonly since?: number;
   readonly limit: number;
   readonly host?: string;
@@ -40,7 +42,9 @@ export function eventsCommand(command: Command, context: CommandContext): void {
       "Shows what happened and why, oldest first: decisions of operators, takeovers and large commits from the vault, and events from the proxies of this machine.",
     )
     .option("--follow", "continue with new events, until Ctrl-C")
-    .option("--since <time>", "only events of the last 1h, 30m, …", readSince)
+    .option("--since <time>", "only events of the last 1h, 30m, …, or from a time such as 10:42 on", (text) =>
+      readSince(text, context.clock.wallMs()),
+    )
     .option(
       "--limit <number>",
       `only the newest ones, up to this number; default: ${LIMIT}`,
@@ -61,8 +65,7 @@ async function run(file: Config, options: EventsOptions, context: CommandContext
   const spinner = new Spinner(context, "collecting events");
   const asked = await collectEvents(config, { ...options, admin: sockets.admin }, context).finally(() => spinner.end());
   const printer = new EventPrinter(options, context);
-  const fromMs = options.since === undefined ? 0 : context.clock.wallMs() - options.since;
-  printer.printAll(asked, isSince(fromMs), options.limit);
+  printer.printAll(asked, isSince(options.since ?? 0), options.limit);
   requireSomeSource(asked, config, options);
   if (options.follow) await follow(config, { proxies: asked.proxies, admin: sockets.admin, printer }, context);
 }
@@ -144,8 +147,12 @@ async function follow(config: Config, { proxies, admin, printer }: Following, co
   signals.end();
 }
 
-function readSince(text: string): number {
+function readSince(text: string, nowMs: number): number {
   const ms = parseDuration(text);
-  if (ms !== null && ms > 0) return ms;
-  throw new InvalidArgumentError("Expected a duration such as 1h");
+  if (ms !== null && ms > 0) return nowMs - ms;
+  // A day alone means its beginning.
+  const time = text.replace(/^(?:today|yesterday|\d{4}-\d\d-\d\d)$/i, "$& 0:00");
+  const found = readPastTime(time, { nowMs, zone: new Intl.DateTimeFormat().resolvedOptions().timeZone });
+  if ("problem" in found) throw new InvalidArgumentError(`${found.problem}. A duration such as 1h works, too`);
+  return found.atMs;
 }

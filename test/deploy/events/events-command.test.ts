@@ -101,6 +101,8 @@ test("events --json prints what each proxy said, one object a line", async () =>
 test("events leaves out old events, and shows the newest if there are too many", async () => {
   await configure([await proxy("proxy-1")]);
   expect((await events("--since", "1h")).out).not.toContain("host-a is down");
+  expect((await events("--since", "yesterday")).out).not.toContain("host-a is down");
+  expect((await events("--since", "1970-01-01T00:00Z")).out).toContain("host-a is down");
   const { out } = await events("--limit", "1");
   expect(out).toContain("epoch 2");
   expect(out).not.toContain("host-a is down");
