@@ -58,11 +58,12 @@ export async function choosePoolIn(
   warn: (text: string) => void,
 ): Promise<PoolId> {
   const found = await choosePools(vault, config, name);
-  const pools = name === undefined && config?.pools.length === 1 ? config.pools : found.map((id) => ({ id }));
+  const forgotten = found.length > 1 ? await forgottenPools(vault) : [];
+  const kept = found.filter((id) => !forgotten.includes(id));
+  const listed = (kept.length > 0 ? kept : found).map((id) => ({ id }));
+  const pools = name === undefined && config?.pools.length === 1 ? config.pools : listed;
   const pool = choosePool({ file: config?.file ?? "the backup", pools }, name);
-  const others = found.filter((id) => id !== pool);
-  const forgotten = others.length === 0 ? [] : await forgottenPools(vault);
-  const offered = others.filter((id) => !forgotten.includes(id));
+  const offered = kept.filter((id) => id !== pool);
   if (offered.length > 0) warn(`this is pool ${pool}. --pool chooses another one: ${offered.join(", ")}`);
   return pool;
 }

@@ -313,6 +313,14 @@ describe("the doctor's first advice helps when", () => {
     expect(await statusOf("old")).toBe(200);
     const history = ["history", "--config", nodes.configOf("host-a")];
     expect(await hotspare(history, { clock: systemClock, env: process.env })).toMatchObject({ code: 0, err: "" });
+    const two = join(nodes.folder, "two-pools.yaml");
+    const pools = "pools: [{ id: main }, { id: second, routes: [{ path: /second }] }]";
+    writeFileSync(
+      two,
+      `${readFileSync(nodes.configOf("host-a"), "utf8").replace(/^pools:.*(?:\n +.*)*/m, "")}\n${pools}\n`,
+    );
+    const { err } = await hotspare(["history", "--config", two], { clock: systemClock, env: process.env });
+    expect(err).toContain("it has main, second (");
   });
 
   test("a pool was replaced by an import of its data, as after a backup of the vault", async () => {
