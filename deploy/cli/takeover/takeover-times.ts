@@ -8,6 +8,7 @@ import { fenceHistory } from "../vault-reader/fence-history.ts";
 import { withVault, type OpenVault } from "../vault-reader/open-vault.ts";
 import { takeoverHistory, type PastTakeover } from "../vault-reader/takeover-history.ts";
 import type { TakeoverTime } from "./pause-forecast.ts";
+import type { TakeoverReason } from "../../../shared/formats/journal/record.ts";
 
 /** Number of recent takeovers by caught-up standbys to use, because the share may have changed. */
 const NEWEST = 15;
@@ -27,7 +28,7 @@ export async function takeoverTimes(
     const times = new Map<PoolId, TakeoverTime>();
     for (const { id: pool } of config.pools) {
       const { fences } = await fenceHistory({ vault, pool });
-      const newest = fences.filter(({ reason }) => reason !== "cold").slice(0, NEWEST);
+      const newest = fences.filter(isOfStandby).slice(0, NEWEST);
       const time = medianOf(await takeoverHistory({ vault, pool, fences: newest }));
       if (time !== null) times.set(pool, time);
     }
@@ -37,6 +38,10 @@ export async function takeoverTimes(
   const { clock } = options;
   return await withTimeout(withVault(config, options, read), none, { clock, timeoutMs: PATIENCE_MS }).catch(() => none);
 }
+
+/** A host that has just started must first restore the state, which a standby has already. */
+export const isOfStandby = ({ reason }: { readonly reason: TakeoverReason }): boolean =>
+  reason === "order" || reason === "switchover";
 
 export function medianOf(takeovers: readonly Pick<PastTakeover, "receipt">[]): TakeoverTime | null {
   const totals = takeovers.flatMap(({ receipt }) =>

@@ -3,7 +3,7 @@ import type { HostReply } from "../../../deploy/cli/cluster/cluster-client.ts";
 import { forecast, type PoolForecast, type FailureScenario } from "../../../deploy/cli/takeover/forecast.ts";
 import { proxyAddressTexts, forecastText, neighbourTexts } from "../../../deploy/cli/takeover/forecast-text.ts";
 import { forecastPauses } from "../../../deploy/cli/takeover/pause-forecast.ts";
-import { estimateTakeover, medianOf } from "../../../deploy/cli/takeover/takeover-times.ts";
+import { estimateTakeover, isOfStandby, medianOf } from "../../../deploy/cli/takeover/takeover-times.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { NO_POOL_DECISIONS, type PoolDecisions } from "../../../shared/formats/revisions/pool-decisions.ts";
 import { NO_DECISIONS, type Decisions } from "../../../shared/formats/revisions/decisions.ts";
@@ -275,6 +275,11 @@ describe("the forecast of how long writes would wait", () => {
     });
     const text = forecastText(forecast({ ...scenario, snapshot: { ...scenario.snapshot, hosts } }), []);
     expect(text.split("\n").at(-1)).toBe(`${expected} This command changed nothing.`);
+  });
+
+  test("leaves out the starts of hosts", () => {
+    const reasons = ["start", "cold", "order", "switchover"] as const;
+    expect(reasons.filter((reason) => isOfStandby({ reason }))).toEqual(["order", "switchover"]);
   });
 
   test("rests on the median of past takeovers, or on the successor's share", () => {
