@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
 import { textOnDisk } from "../../../shared/runtime/application-files.ts";
 import { fileSystemOf, isNetwork } from "../../../shared/vault/mount.ts";
 
@@ -62,6 +63,7 @@ export class LoadedCode {
 
 interface HashedFiles {
   readonly hash: string;
+  /** With those that are imported and missing, which somebody may still copy. */
   readonly files: readonly string[];
   /** The hash of each file that could be read. */
   readonly readable: ReadonlyMap<string, string>;
@@ -85,6 +87,7 @@ function changeOf(file: string): string {
 function hashFiles(entries: readonly string[]): HashedFiles {
   const hash = createHash("sha256");
   const files = new Set(entries);
+  const missing = new Set<string>();
   const readable = new Map<string, string>();
   for (const file of files) {
     const source = textOnDisk(file).replaceAll("\r\n", "\n");
@@ -93,9 +96,11 @@ function hashFiles(entries: readonly string[]): HashedFiles {
     for (const [, path = ""] of source.matchAll(RELATIVE_IMPORT)) {
       const imported = files.size < MAX_FILES ? resolveFrom(file, path) : null;
       if (imported !== null && CODE.test(imported)) files.add(imported);
+      if (imported === null && missing.size < MAX_FILES)
+        for (const end of CODE.test(path) ? [""] : ["", ".js"]) missing.add(join(dirname(file), `${path}${end}`));
     }
   }
-  return { hash: hash.digest("hex").slice(0, HASH_LETTERS), files: [...files], readable };
+  return { hash: hash.digest("hex").slice(0, HASH_LETTERS), files: [...files, ...missing], readable };
 }
 
 const isEmpty = (file: string): boolean => changeOf(file).endsWith(" 0");

@@ -70,3 +70,12 @@ test("a worker that was missing at the start is no other code, unless the applic
   expect(startedWithout(worker)).toEqual({ isOutdated: false, hash });
   expect(startedWithout({ ...worker, "lib/late.mjs": "// v2" }).isOutdated).toBe(true);
 });
+
+test("a module that the worker imports, and that is copied late, is no other code", () => {
+  const worker = { "jobs.ts": 'import "./mail.ts";' };
+  const [app, whole] = [machine(worker), machine({ ...worker, "mail.ts": "// sends" })];
+  const code = loadedCode([app, join(dirname(app), "jobs.ts")]);
+  expect(code.isOutdated(0)).toBe(false);
+  writeFileSync(join(dirname(app), "mail.ts"), "// sends");
+  expect([code.isOutdated(60_000), code.hash]).toEqual([false, codeHashOf([whole, join(dirname(whole), "jobs.ts")])]);
+});
