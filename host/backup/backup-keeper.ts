@@ -18,6 +18,8 @@ import { placeText } from "../../shared/vault/place-text.ts";
 import type { BackupPlace } from "./open-place.ts";
 import type { ProofOptions } from "./prove-backup.ts";
 import type { BackupWorker } from "./backup-worker.ts";
+import { CURE } from "../../shared/vault/access-problem.ts";
+import { UNLESS_OF_HOSTS } from "../../shared/vault/vault-errors.ts";
 
 export interface BackupKeeperOptions {
   readonly self: NodeId;
@@ -159,7 +161,10 @@ export class BackupKeeper {
       if (signal.aborted) return;
       // Both places are vaults, so their errors look alike.
       const reason = await this.#options.tryVault().then(
-        () => reasonOf(error).replaceAll(/\bthe vault\b/gi, "the place of the backup"),
+        () =>
+          reasonOf(error)
+            .replaceAll(/\bthe vault\b/gi, "the place of the backup")
+            .replace(UNLESS_OF_HOSTS, CURE),
         () => SOURCE_AWAY,
       );
       if (kept.problem !== reason) log.error({ pool, to: kept.to, reason }, "the backup failed");

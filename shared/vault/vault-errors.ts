@@ -49,7 +49,7 @@ export function vaultError(error: unknown, { directory, action, name }: FaultCon
   if (UNWRITABLE.has(code))
     return new HotspareError(
       "HS_VAULT_UNWRITABLE",
-      { action: accessOf(action), directory, reason: `${reason}${hintForUser(code, directory)}` },
+      { action: accessOf(action), directory, reason: `${reason}${hintForUser(error, directory)}` },
       options,
     );
   return new HotspareError("HS_VAULT_IO", { action, name, reason }, options);
@@ -60,7 +60,8 @@ const MAX_LOOKS = 20;
 const OPEN_TO_UNITS = /^\/(?:var\/lib|mnt)\/hotspare(?:\/|$)/;
 
 /** A usual NFS server gives root fewer rights than any other user (`root_squash`). Others may lack them after a `chown`. */
-function hintForUser(code: string, directory: string): string {
+function hintForUser(error: unknown, directory: string): string {
+  const { code, path = directory } = error as NodeJS.ErrnoException;
   if (code === "EROFS" && process.env["INVOCATION_ID"] !== undefined && !OPEN_TO_UNITS.test(directory))
     return `. ${UNIT_FOLDERS}`;
   if (code !== "EACCES") return "";
@@ -69,14 +70,18 @@ function hintForUser(code: string, directory: string): string {
   const problem = accessProblem(directory, { looks: MAX_LOOKS });
   if (problem === null) return "";
   const [reason, cure] = problem.split(CURE);
-  if (cure?.startsWith("chown") !== true || !isOfOtherUser(directory)) return `. ${problem}`;
-  return `. ${reason}. If hosts run as that owner, change nothing, and run this as that user or as root. Only if the owner is wrong, run ${cure}`;
+  if (cure?.startsWith("chown") !== true || ![directory, path].some(isOfOtherUser)) return `. ${problem}`;
+  return `. ${reason}${UNLESS_OF_HOSTS}${cure}`;
 }
 
-/** Hosts may use the folder as that user. A `chown` for a person who only wants to read a backup would stop them. */
-function isOfOtherUser(directory: string): boolean {
+/** Stands in place of `CURE`, for a person. */
+export const UNLESS_OF_HOSTS =
+  ". If hosts run as that owner, change nothing, and run this as that user or as root. Only if the owner is wrong, run ";
+
+/** Hosts may run as that user. A `chown` for a person who only wants to read a backup would stop them. */
+function isOfOtherUser(path: string): boolean {
   try {
-    return ![0, process.geteuid?.()].includes(statSync(directory).uid);
+    return ![0, process.geteuid?.()].includes(statSync(path).uid);
   } catch {
     return false;
   }

@@ -6,6 +6,7 @@ import { backupHost } from "../../../host/core/policy/backup-turn.ts";
 import type { Config } from "../../../shared/config/settings/config.ts";
 import { parseNodeId, type NodeId } from "../../../shared/ids.ts";
 import { silentLog } from "../../../shared/log.ts";
+import { UNLESS_OF_HOSTS } from "../../../shared/vault/vault-errors.ts";
 import type { BackupReport } from "../../../shared/wire/backup-report.ts";
 import type { PoolReport } from "../../../shared/wire/reports.ts";
 import { HandClock } from "../replica/hand-clock.ts";
@@ -22,7 +23,7 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
   const other = { tick: 0, role: "standby", isAlive: true, backups: [backupName(backup)] };
   const claim = { slot: 5, hash: "0".repeat(64) };
   const proofs: ((problem?: string) => void)[] = [];
-  const place = { isFull: false, hangs: false, isVaultAway: false };
+  const place = { isFull: false, isForeign: false, hangs: false, isVaultAway: false };
   const tryVault = async (): Promise<void> => {
     if (place.isVaultAway) throw new Error("The vault failed to read a name");
   };
@@ -30,6 +31,7 @@ function keeperOf(role: string, everyMs = EVERY_MS) {
     asked.push(request);
     if (place.hangs) await new Promise(() => undefined);
     if (place.isFull) throw new Error("the disk is full");
+    if (place.isForeign) throw new Error(`it belongs to ann${UNLESS_OF_HOSTS}chown -R 850 /mnt/backup`);
     await tryVault();
     return request.upTo;
   };
@@ -157,5 +159,14 @@ test("a host does not blame the place of the backup while the vault is away", as
   place.isVaultAway = true;
   await clock.pass(EVERY_MS);
   expect(told()).toMatchObject([{ problem: "it cannot read the vault from which it copies" }]);
+  keeper.stop();
+});
+
+test("a host whose backup belongs to another user names the cure without the doubt that a person gets", async () => {
+  const { keeper, clock, other, place, told } = keeperOf("standby");
+  other.role = "primary";
+  place.isForeign = true;
+  await clock.pass(EVERY_MS);
+  expect(told()).toMatchObject([{ problem: "it belongs to ann. To do: chown -R 850 /mnt/backup" }]);
   keeper.stop();
 });

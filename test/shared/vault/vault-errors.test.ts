@@ -1,4 +1,4 @@
-import { chmodSync, chownSync, mkdtempSync, rmSync } from "node:fs";
+import { chmodSync, chownSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { vaultError } from "../../../shared/vault/vault-errors.ts";
 
@@ -28,4 +28,17 @@ test("a person who may not read the backup of the hosts' user is not told to tak
   expect(message).toMatch(
     /change nothing, and run this as that user or as root\. Only if the owner is wrong, run chown/,
   );
+});
+
+test.skipIf(process.getuid?.() !== 0)("nor is that person if root owns the folder, and the hosts own its files", () => {
+  const directory = mkdtempSync("/var/tmp/hs-");
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  chmodSync(directory, 0o777);
+  const path = `${directory}/backup.json`;
+  writeFileSync(path, "", { mode: 0o600 });
+  chownSync(path, 850, 850);
+  const user = vi.spyOn(process, "geteuid").mockReturnValue(54_321);
+  onTestFinished(() => user.mockRestore());
+  const error = Object.assign(new Error("EACCES: permission denied"), { code: "EACCES", syscall: "open", path });
+  expect(vaultError(error, { directory, action: "read", name: "backup.json" }).message).toContain("change nothing");
 });
