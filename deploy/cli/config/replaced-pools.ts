@@ -18,7 +18,7 @@ export async function replacedPools(config: Config, { clock }: CommandContext): 
 
 async function compare(config: Config, vault: Vault): Promise<string | null> {
   const there = await listPools(vault);
-  const begun = config.pools.map(({ id }) => id).filter((id) => !there.includes(id));
+  const begun = config.pools.filter(({ id }) => !there.includes(id));
   if (begun.length === 0) return null;
   const decisions = (await new RevisionLog(vault).newest())?.decisions ?? NO_DECISIONS;
   const known = knownPools(config, decisions);
@@ -28,5 +28,8 @@ async function compare(config: Config, vault: Vault): Promise<string | null> {
     if (found?.hasData) lost.push(`${pool} (${found.isImported ? "imported" : `${found.writes ?? "unknown"} writes`})`);
   }
   if (lost.length === 0) return null;
-  return `with this file nobody serves the data of pool ${lost.join(", ")}, and pool ${begun.join(", ")} begins empty: if you have changed an id, write the old one again`;
+  const beginnings = begun.map(
+    ({ id, data }) => `pool ${id} begins ${data === null ? "empty" : `with what ${data} has`}`,
+  );
+  return `with this file nobody serves the data of pool ${lost.join(", ")}, and ${beginnings.join(", and ")}: if you have changed an id, write the old one again`;
 }

@@ -60,6 +60,11 @@ test("config check warns of a file that begins an empty pool in the place of one
   expect(await check("orders")).toMatchObject({ code: 0, err: "" });
 });
 
+test("config check does not call the pool of a server empty, because that begins with its folder", async () => {
+  const { err } = await check("blog, run: node server.js, data: ./blog");
+  expect(err).toContain(`and pool blog begins with what ${join(members.folder, "blog")} has`);
+});
+
 test("config check accepts a file whose members do not answer", async () => {
   for (const id of members.ids) await members.stop(id);
   expect(await check("ordres")).toMatchObject({ code: 0, err: "" });
