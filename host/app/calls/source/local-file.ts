@@ -39,7 +39,7 @@ export function localDatabasesIn(file: string): readonly MissedValue[] {
     const changes = String.raw`\b${name}\s*\.(?:prepare|exec|run)\(\s*["'\`]\s*(?:insert|update|delete|replace|create)\b`;
     if (KEEPS_NOTHING.test(options) || !new RegExp(changes, "i").test(source)) return [];
     const reason =
-      "this SQLite database is on the disk of this host. Use pool.write and pool.read, or start the server with hotspare run";
+      "this SQLite database is on the disk of this host. Use pool.write and pool.read, or keep your own server with hotspare up --run";
     return [{ place, reason }];
   });
 }
