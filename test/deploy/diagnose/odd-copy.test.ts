@@ -87,7 +87,7 @@ test.each([
   expect(oddCopy(HERE, [...same("b"), ...waiting], new Map()) !== null).toBe(isOdd);
 });
 
-test("nobody is told to copy a file to a node that has joined before the file has its entry", () => {
+test("the advice asks for the entry of a node that has joined before the file is copied to it", () => {
   const here = { ...HERE, unwritten: { hosts: [{ id: "d" }], proxies: [], pools: [] } };
   const mendFor = (node: string) => oddCopy(here, [...same("b", "c"), ...other([FASTER], node)], new Map())?.mend;
   expect(mendFor("d")).toMatch(/^add d to hotspare.yaml .* and then copy the file to the machines of d;/);

@@ -30,7 +30,7 @@ test("a person who may not read the backup of the hosts' user is not told to tak
   );
 });
 
-test.skipIf(process.getuid?.() !== 0)("nor is that person if root owns the folder, and the hosts own its files", () => {
+test.skipIf(process.getuid?.() !== 0)("a person is not told to take over the hosts' files in a folder of root", () => {
   const directory = mkdtempSync("/var/tmp/hs-");
   onTestFinished(() => rmSync(directory, { recursive: true }));
   chmodSync(directory, 0o777);
